@@ -10,16 +10,15 @@ namespace FlyMQ.Cli.Tests;
 [Collection(nameof(SharedBroker))]
 public sealed class ShareGroupTests(SharedBroker broker)
 {
-    private const string Group = "mailers",
-        Topic = "mails";
-
     [Fact]
     public async Task A_share_group_is_shown_and_reset_and_its_dead_records_are_redriven()
     {
+        const string Group = "mailers",
+            Topic = "mails";
         await broker.CreateAsync(Topic, 1, "a", "b", "c", "d");
         await broker.RunAsync("topics create dlq.mails --config errors.deadletterqueue.group.enable=true");
         using var socket = new TcpClient("127.0.0.1", broker.Port);
-        var member = new Member(new KafkaConnection(socket.GetStream(), "mailer", maxAnswerBytes: 1 << 20));
+        var member = new Member(socket, Group, Topic);
         await member.JoinAsync();
         Assert.Equal("0-3#1", await member.FetchAsync());
         await member.AcknowledgeAsync(0, [3, 3, 1]);
@@ -49,11 +48,11 @@ public sealed class ShareGroupTests(SharedBroker broker)
         await broker.RunAsync("topics purge mails --before 1 --yes");
         (await broker.TryAsync($"groups redrive {Group} --since 5 --yes")).FailedWith("takes no offset");
         Assert.Equal(
-            "2,0,0,0",
+            "2,0,0,0,0",
             (await broker.RunAsync($"groups redrive {Group} --since 1h --dry-run -o csv")).Lines[1]
         );
         Assert.Equal(
-            "2,1,0,1",
+            "2,1,0,1,0",
             (await broker.RunAsync($"groups redrive {Group} --since earliest --yes -o csv")).Lines[1]
         );
         Assert.Equal("1-1#1", await member.FetchAsync());
@@ -71,6 +70,54 @@ public sealed class ShareGroupTests(SharedBroker broker)
         (await broker.TryAsync($"groups redrive {Group} --since earliest --yes")).FailedWith("does not exist");
     }
 
+    [Fact]
+    public async Task A_redrive_that_is_repeated_runs_only_the_jobs_of_new_letters()
+    {
+        using var socket = new TcpClient("127.0.0.1", broker.Port);
+        var member = await RejectTwoAsync(socket, "billers", "bills");
+        Assert.Equal(["2", "2"], (await RedriveAsync("billers"))[..2]);
+        Assert.Equal("0-1#1", await member.FetchAsync());
+        await member.AcknowledgeAsync(0, [1, 3]);
+        await UntilFinishedAsync("billers");
+
+        Assert.Equal(["3", "1", "0", "0", "2"], await RedriveAsync("billers"));
+
+        Assert.Equal("1-1#1", await member.FetchAsync());
+    }
+
+    [Fact]
+    public async Task The_letters_of_a_deleted_topic_redrive_nothing_in_its_namesake()
+    {
+        using var socket = new TcpClient("127.0.0.1", broker.Port);
+        await RejectTwoAsync(socket, "packers", "parcels");
+        await broker.RunAsync("topics delete parcels --yes");
+        await broker.CreateAsync("parcels", 1, "c", "d");
+        var member = new Member(socket, "packers", "parcels");
+        await member.JoinAsync();
+        Assert.Equal("0-1#1", await member.FetchAsync());
+        await member.AcknowledgeAsync(0, [1, 1]);
+
+        Assert.Equal(["2", "0", "0", "2"], (await RedriveAsync("packers"))[..4]);
+    }
+
+    private async Task<Member> RejectTwoAsync(TcpClient socket, string group, string topic)
+    {
+        await broker.CreateAsync(topic, 1, "a", "b");
+        await broker.RunAsync($"topics create dlq.{topic} --config errors.deadletterqueue.group.enable=true");
+        var member = new Member(socket, group, topic);
+        await member.JoinAsync();
+        Assert.Equal("0-1#1", await member.FetchAsync());
+        await member.AcknowledgeAsync(0, [3, 3]);
+        await UntilFinishedAsync(group);
+        return member;
+    }
+
+    private Task UntilFinishedAsync(string group) =>
+        UntilAsync(async () => (await broker.RunAsync($"groups lag {group} -o csv")).Lines[1].Split(',')[4] == "0");
+
+    private async Task<string[]> RedriveAsync(string group) =>
+        (await broker.RunAsync($"groups redrive {group} --since earliest --yes -o csv")).Lines[1].Split(',');
+
     private static async Task UntilAsync(Func<Task<bool>> holds)
     {
         using var patience = new CancellationTokenSource(SharedBroker.Patience);
@@ -80,15 +127,16 @@ public sealed class ShareGroupTests(SharedBroker broker)
         }
     }
 
-    private sealed class Member(KafkaConnection connection)
+    private sealed class Member(TcpClient socket, string group, string topic)
     {
+        private readonly KafkaConnection _connection = new(socket.GetStream(), "mailer", maxAnswerBytes: 1 << 20);
         private Guid _topicId;
         private int _sessionEpoch;
 
         public async Task JoinAsync()
         {
-            await connection.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, default);
-            await connection.AskAsync(
+            await _connection.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [group] }, default);
+            await _connection.AskAsync(
                 new IncrementalAlterConfigsRequest
                 {
                     Resources =
@@ -96,11 +144,11 @@ public sealed class ShareGroupTests(SharedBroker broker)
                         new()
                         {
                             ResourceType = 32,
-                            ResourceName = Group,
+                            ResourceName = group,
                             Configs =
                             [
                                 new() { Name = "share.auto.offset.reset", Value = "earliest" },
-                                new() { Name = "errors.deadletterqueue.topic.name", Value = "dlq.mails" },
+                                new() { Name = "errors.deadletterqueue.topic.name", Value = $"dlq.{topic}" },
                             ],
                         },
                     ],
@@ -113,13 +161,13 @@ public sealed class ShareGroupTests(SharedBroker broker)
         }
 
         public async Task<ShareGroupHeartbeatResponse> BeatAsync(int epoch) =>
-            await connection.AskAsync(
+            await _connection.AskAsync(
                 new ShareGroupHeartbeatRequest
                 {
-                    GroupId = Group,
+                    GroupId = group,
                     MemberId = "m",
                     MemberEpoch = epoch,
-                    SubscribedTopicNames = [Topic],
+                    SubscribedTopicNames = [topic],
                 },
                 default
             );
@@ -128,14 +176,14 @@ public sealed class ShareGroupTests(SharedBroker broker)
         {
             var request = new ShareFetchRequest
             {
-                GroupId = Group,
+                GroupId = group,
                 MemberId = "m",
                 ShareSessionEpoch = _sessionEpoch++,
                 MaxWaitMs = 30_000,
                 MaxRecords = 10,
                 Topics = [new() { TopicId = _topicId, Partitions = [new()] }],
             };
-            var acquired = (await connection.AskAsync(request, default)).Responses[0].Partitions[0].AcquiredRecords;
+            var acquired = (await _connection.AskAsync(request, default)).Responses[0].Partitions[0].AcquiredRecords;
             return string.Join(' ', acquired.Select(run => $"{run.FirstOffset}-{run.LastOffset}#{run.DeliveryCount}"));
         }
 
@@ -149,14 +197,14 @@ public sealed class ShareGroupTests(SharedBroker broker)
             };
             var request = new ShareAcknowledgeRequest
             {
-                GroupId = Group,
+                GroupId = group,
                 MemberId = "m",
                 ShareSessionEpoch = _sessionEpoch++,
                 Topics = [new() { TopicId = _topicId, Partitions = [new() { AcknowledgementBatches = [batch] }] }],
             };
             Assert.Equal(
                 ErrorCode.None,
-                (await connection.AskAsync(request, default)).Responses[0].Partitions[0].ErrorCode
+                (await _connection.AskAsync(request, default)).Responses[0].Partitions[0].ErrorCode
             );
         }
     }

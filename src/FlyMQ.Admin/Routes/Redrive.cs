@@ -15,7 +15,7 @@ namespace FlyMQ.Admin.Routes;
 
 /// <summary>
 /// Reads a share group's dead letters, and makes the records that they name available again, for that group alone. The
-/// letters stay, so a second redrive of the same ones delivers their records once more.
+/// letters stay, and the leaders of the records remember which ones they have used.
 /// </summary>
 internal static class Redrive
 {
@@ -30,11 +30,8 @@ internal static class Redrive
         var ranges = await RangesAsync(call, topic, body);
         var (letters, rest) = await ReadAsync(call, topic, id, ranges);
         var positions = await ShareOffsets.StartsAsync(call, id);
-        var byPartition = letters
-            .Distinct()
-            .GroupBy(letter => (letter.Topic, letter.Partition), letter => letter.Offset)
-            .ToList();
-        foreach (var name in byPartition.Select(offsets => offsets.Key.Topic).Distinct())
+        var byPartition = letters.GroupBy(letter => (letter.Source.Topic, letter.Source.Partition)).ToList();
+        foreach (var name in byPartition.Select(some => some.Key.Topic).Distinct())
         {
             call.Require(AclOperation.Read, Resource.Topic(name));
         }
@@ -42,25 +39,25 @@ internal static class Redrive
         List<RedriveOutcome> outcomes = [];
         if (!call.DryRun && letters.Count > 0)
         {
-            var changes = byPartition.ConvertAll(offsets => new AuditChange(
-                $"{offsets.Key.Topic}-{offsets.Key.Partition}",
+            var changes = byPartition.ConvertAll(some => new AuditChange(
+                $"{some.Key.Topic}-{some.Key.Partition}",
                 null,
-                $"{offsets.Count()} of the offsets {offsets.Min()} to {offsets.Max()}"
+                $"{some.Count()} of the offsets {some.Min(l => l.Source.Offset)} to {some.Max(l => l.Source.Offset)}"
             ));
+            var read = new LetterList(
+                new TopicIdPartition(topic.Id, ranges[0].Partition),
+                ranges[0].First ?? ranges[0].Start,
+                rest.Count == ranges.Count ? rest[0].Start : ranges[0].End,
+                []
+            );
             await GroupAudit.ChangeAsync(call, AuditType.GroupRedrive, id, changes, async () =>
             {
-                foreach (var offsets in byPartition)
+                foreach (var some in byPartition)
                 {
                     outcomes.AddRange(
-                        positions.ContainsKey(offsets.Key)
-                            ? await RedriveAsync(
-                                call,
-                                id,
-                                await call.TopicAsync(offsets.Key.Topic),
-                                offsets.Key.Partition,
-                                [.. offsets]
-                            )
-                            : offsets.Select(_ => RedriveOutcome.Deleted)
+                        positions.ContainsKey(some.Key)
+                            ? await RedriveAsync(call, id, some, read)
+                            : some.Select(_ => RedriveOutcome.Deleted)
                     );
                 }
             });
@@ -74,6 +71,7 @@ internal static class Redrive
             CountOf(RedriveOutcome.Redriven),
             CountOf(RedriveOutcome.Unfinished),
             CountOf(RedriveOutcome.Deleted),
+            CountOf(RedriveOutcome.Earlier),
             rest
         );
     }
@@ -106,7 +104,11 @@ internal static class Redrive
         {
             var isClear =
                 body.Since is null
-                && rest.All(range => range is { Start: >= 0 } && topic.PartitionOrNull(range.Partition) is not null)
+                && rest.All(range =>
+                    range is { Start: >= 0, First: null or >= 0 }
+                    && !(range.First > range.Start)
+                    && topic.PartitionOrNull(range.Partition) is not null
+                )
                 && rest.DistinctBy(range => range.Partition).Count() == rest.Count;
             return isClear
                 ? [.. rest.Where(range => range.Start < range.End)]
@@ -130,15 +132,15 @@ internal static class Redrive
     }
 
     /// <summary>Reads on in the first range.</summary>
-    private static async Task<(List<LetterSource> Letters, List<LetterRange> Left)> ReadAsync(
+    private static async Task<(List<Letter> Letters, List<LetterRange> Left)> ReadAsync(
         AdminCall call,
         TopicImage topic,
         string group,
         List<LetterRange> ranges
     )
     {
-        List<LetterSource> letters = [];
-        if (ranges is not [var (partition, start, end), ..])
+        List<Letter> letters = [];
+        if (ranges is not [var (partition, start, end, first), ..])
         {
             return (letters, ranges);
         }
@@ -169,40 +171,52 @@ internal static class Redrive
                     && DeadLetters.SourceOf(record, group) is { } source
                 )
                 {
-                    letters.Add(source);
+                    letters.Add(new Letter(record.Offset.Value, source));
                 }
             }
         }
 
-        return (letters, reached < end ? [new LetterRange(partition, reached, end), .. ranges.Skip(1)] : ranges[1..]);
+        return (
+            letters,
+            reached < end ? [new LetterRange(partition, reached, end, first ?? start), .. ranges.Skip(1)] : ranges[1..]
+        );
     }
 
+    /// <param name="read">The part of the dead-letter topic that the letters are from.</param>
     private static async Task<List<RedriveOutcome>> RedriveAsync(
         AdminCall call,
         string group,
-        TopicImage topic,
-        int partition,
-        List<long> offsets
+        IGrouping<(string Topic, int Partition), Letter> letters,
+        LetterList read
     )
     {
-        List<RedriveOutcome> outcomes = [];
+        var (topic, partition) = (await call.TopicAsync(letters.Key.Topic), letters.Key.Partition);
+        var topicId = KafkaUuid.ToText(topic.Id);
+
+        // The other letters are those of a deleted topic of the same name.
+        var areOwn = letters.ToLookup(letter => (letter.Source.TopicId ?? topicId) == topicId);
+        List<RedriveOutcome> outcomes = [.. areOwn[false].Select(_ => RedriveOutcome.Deleted)];
+        List<(long, long)> open = [.. areOwn[true].Select(letter => (letter.Offset, letter.Source.Offset))];
         var about = KafkaRequests.About(topic, partition);
         var key = new ShareKey(group, new TopicIdPartition(topic.Id, partition));
         await call.Kafka.RetryAsync(async () =>
         {
             var answer = await call.Cluster.Backend.Broker.Sharing.Leaders.RedriveAsync(
-                new RedriveShare(key, offsets),
+                new RedriveShare(key, read with { Letters = open }),
                 call.Aborted
             );
             ApiException.ThrowIf(answer.Error, about);
             outcomes.AddRange(answer.Outcomes.Where(outcome => outcome != RedriveOutcome.Later));
-            offsets = [.. offsets.Where((_, i) => answer.Outcomes[i] == RedriveOutcome.Later)];
+            open = [.. open.Where((_, i) => answer.Outcomes[i] == RedriveOutcome.Later)];
             ApiException.ThrowIf(
-                offsets.Count > 0 ? ErrorCode.RequestTimedOut : ErrorCode.None,
+                open.Count > 0 ? ErrorCode.RequestTimedOut : ErrorCode.None,
                 about,
-                $"{about} has no room for more waiting records, and only some were redriven. Start workers, or raise share.partition.max.waiting.records."
+                $"{about} has no room for more waiting records, and only some were redriven. Start workers, or raise share.partition.max.waiting.records, and repeat the redrive."
             );
         });
         return outcomes;
     }
+
+    /// <param name="Offset">In the dead-letter topic.</param>
+    private readonly record struct Letter(long Offset, LetterSource Source);
 }

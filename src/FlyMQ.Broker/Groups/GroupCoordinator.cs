@@ -99,6 +99,9 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     /// <summary>The node whose configuration holds for the groups.</summary>
     public int NodeId { get; init; }
 
+    /// <summary>Hears of a share group and a partition with unwritten dead letters, on a shard's thread.</summary>
+    public Action<string, Records.TopicIdPartition>? LettersAwaited { get; set; }
+
     /// <summary>The settings of consumer groups that have none of their own.</summary>
     public ConsumerGroupOptions ConsumerOptions => _options.Groups.Consumer;
 
@@ -361,6 +364,7 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     {
         ConsumerOptionsOf = groupId => ConsumerGroupConfigs.Of(groupId, ConsumerOptions, _metadata.Image, NodeId),
             ShareOptionsOf = groupId => ShareGroupConfigs.OptionsOf(groupId, _options.Groups.Share, _metadata.Image),
+        Shares = { Remind = (groupId, partition) => LettersAwaited?.Invoke(groupId, partition) },
     };
 
     private void AskForUpkeep()

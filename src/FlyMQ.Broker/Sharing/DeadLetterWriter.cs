@@ -95,6 +95,11 @@ internal sealed class DeadLetterWriter : IDisposable
                 0,
                 $"It needs {ShareConfigs.TakesDeadLetters}=true."
             ),
+            var topic when _parts.Configs.TopicConfig(image, topic).Compact => (
+                default,
+                0,
+                "It needs cleanup.policy=delete, because compaction would delete letters."
+            ),
             var topic => (
                 new TopicIdPartition(topic.Id, sourcePartition % topic.Partitions.Length),
                 Math.Min(_parts.Configs.TopicConfig(image, topic).MaxMessageBytes, _parts.Work.RewrittenBytes),

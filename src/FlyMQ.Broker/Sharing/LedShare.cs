@@ -107,13 +107,10 @@ internal sealed class LedShare : IPartitionWatcher
     /// <inheritdoc cref="LedWindow.Open"/>
     public void Open(ShareAnswer loaded, long startOffset)
     {
-        var window = new ShareWindow(
-            loaded.State!,
-            startOffset,
-            Partition.View.EndOffset.Value,
-            _parts.RulesOf(Key.Group),
-            _parts.Counters
-        );
+        // After an unclean election, other records may have the offsets that the last leader has read.
+        var known = Partition.EndOfEpoch(Epoch, new LeaderEpoch(loaded.State!.Head.NextOffsetEpoch)).EndOffset;
+        var endOffset = known >= Offset.Zero ? known : Partition.View.EndOffset;
+        var window = new ShareWindow(loaded.State, startOffset, endOffset.Value, Rules(), _parts.Counters);
         window.Tick(Now());
         lock (_gate)
         {
@@ -326,6 +323,15 @@ internal sealed class LedShare : IPartitionWatcher
         _progress = null;
     }
 
+    // A record of the dead-letter topic is there already. Its letter would be the group's next job, for ever.
+    private ShareRules Rules() =>
+        _parts.RulesOf(Key.Group) is var rules && rules.DeadLetterTopic == Partition.Topic
+            ? rules with
+            {
+                DeadLetterTopic = "",
+            }
+            : rules;
+
     private ShareStep? StepOf(long from)
     {
         var view = Partition.View;
@@ -338,7 +344,7 @@ internal sealed class LedShare : IPartitionWatcher
         if (_led.Window is { } window && _parts.Metadata.Image.Version is var version && version != _imageVersion)
         {
             _imageVersion = version;
-            window.Follow(_parts.RulesOf(Key.Group));
+            window.Follow(Rules());
         }
 
         _led.Follow(Partition.View.LogStartOffset.Value, _parts.Memory.Used > _parts.Memory.Limit);

@@ -18,6 +18,7 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
     private bool _isStoring,
         _isBurying,
         _wasUsed = true,
+        _wantsConfirming,
         _coordinatorLacksMemory;
 
     /// <summary>Null before the load, and after the end.</summary>
@@ -44,6 +45,11 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
     {
         if (Ending is null)
         {
+            if (_wantsConfirming)
+            {
+                window.Changes.RequestStore();
+            }
+
             Window = window;
             _usableVersion = window.Changes.Version;
             _coordinatorLacksMemory = coordinatorLacksMemory;
@@ -53,6 +59,8 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
     /// <summary>Delivers nothing until the coordinator has confirmed the state. The group may have been reset.</summary>
     public void Confirm()
     {
+        // A load that is under way may have been decided before the reset.
+        _wantsConfirming = true;
         if (Window is { } window)
         {
             window.Changes.RequestStore();
@@ -105,7 +113,7 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
     public ShareState? BeginStore()
     {
         _isStoring = Window?.Changes.WantsStore == true;
-        return _isStoring ? Window!.Changes.BeginStore(Window.NextOffset) : null;
+        return _isStoring ? Window!.BeginStore() : null;
     }
 
     public void EndStore(ShareAnswer answer)

@@ -48,6 +48,7 @@ internal sealed class ShareFetchRound(
         Math.Min(services.Fetching.Limits.MaxBytes, context.Quotas.MaxFetchBytes(context))
     );
     private readonly long _began = services.Parts.Time.GetTimestamp();
+    private readonly object? _accessRules = context.AccessControl.Version;
     private int _bytes;
     private bool _hasWaited,
         _mustAnswer;
@@ -108,6 +109,12 @@ internal sealed class ShareFetchRound(
         do
         {
             await WaitAsync().ConfigureAwait(false);
+            if (context.AccessControl.Version != _accessRules)
+            {
+                // The client may have lost its right. Its next fetch is checked.
+                return;
+            }
+
             await ReadAllAsync().ConfigureAwait(false);
         } while (ShouldWait && wait.MayGoOn);
     }

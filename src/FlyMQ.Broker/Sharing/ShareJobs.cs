@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Transactions;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
@@ -114,7 +115,8 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
     private async Task BuryAsync(LedShare share)
     {
         var (group, partition) = (share.Key.Group, share.Key.Partition.Partition);
-        var letters = new DeadLetters(group, share.Partition, share.Epoch, parts.Work.OpenedBytes);
+        var topicId = KafkaUuid.ToText(share.Key.Partition.TopicId);
+        var letters = new DeadLetters(group, share.Partition, topicId, share.Epoch, parts.Work.OpenedBytes);
         for (var failures = 0; share.BeginLetters(LettersTogether) is var (dying, rules); )
         {
             var (written, problem) = await writer

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
@@ -5,13 +6,15 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Sharing;
 
-/// <summary>Asks the leaders of partitions what administrators want of a share group. Any thread.</summary>
+/// <summary>Asks the leaders of partitions what administrators and coordinators want of a share group. Any thread.</summary>
 internal sealed class ShareLeaders : IDisposable
 {
     private readonly ShareParts _parts;
     private readonly LedShares _shares;
     private readonly LeaderCalls<AskLogBounds, LogBounds> _bounds;
     private readonly LeaderCalls<RedriveShare, RedrivenShare> _redrives;
+    private readonly LeaderCalls<OpenShare, OpenedShare> _openings;
+    private readonly ConcurrentDictionary<ShareKey, bool> _reminding = new();
 
     public ShareLeaders(ShareParts parts, LedShares shares)
     {
@@ -21,6 +24,9 @@ internal sealed class ShareLeaders : IDisposable
             ValueTask.FromResult(BoundsOf(asked))
         );
         _redrives = new(parts, NodeApi.RedriveShare, TimeSpan.FromSeconds(25), ServeAsync);
+        _openings = new(parts, NodeApi.OpenShare, TimeSpan.FromSeconds(3), (asked, _) =>
+            ValueTask.FromResult(new OpenedShare(TryOpen(asked.Key) is not null))
+        );
     }
 
     /// <summary>The start and the high watermark of each log whose leader has answered.</summary>
@@ -44,10 +50,20 @@ internal sealed class ShareLeaders : IDisposable
         await _redrives.AskAsync(_redrives.LeaderOf(redrive.Key.Partition), redrive, abandoned).ConfigureAwait(false)
         ?? new RedrivenShare(ErrorCode.LeaderNotAvailable, []);
 
+    /// <summary>Has the leader load the group's state, and so write its dead letters. A failure waits for the next call.</summary>
+    public void Remind(ShareKey key)
+    {
+        if (!_shares.IsStopping && _reminding.TryAdd(key, true))
+        {
+            _ = Task.Run(() => RemindAsync(key));
+        }
+    }
+
     public void Dispose()
     {
         _bounds.Dispose();
         _redrives.Dispose();
+        _openings.Dispose();
     }
 
     private LogBounds BoundsOf(AskLogBounds asked) =>
@@ -58,13 +74,33 @@ internal sealed class ShareLeaders : IDisposable
             select (id, view.LogStartOffset.Value, view.HighWatermark.Value),
         ]);
 
+    private async Task RemindAsync(ShareKey key)
+    {
+        try
+        {
+            await _openings
+                .AskAsync(_openings.LeaderOf(key.Partition), new OpenShare(key), CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException) when (_shares.IsStopping)
+        {
+            // The next coordinator reminds the leader.
+        }
+        finally
+        {
+            _reminding.TryRemove(key, out _);
+        }
+    }
+
+    private LedShare? TryOpen(ShareKey key) =>
+        _parts.Partitions.Find(key.Partition) is { } partition
+        && _shares.Open(key.Group, partition, out var share) == ErrorCode.None
+            ? share
+            : null;
+
     private async ValueTask<RedrivenShare> ServeAsync(RedriveShare redrive, CancellationToken abandoned)
     {
-        if (
-            _parts.Partitions.Find(redrive.Key.Partition) is not { } partition
-            || _shares.Open(redrive.Key.Group, partition, out var share) != ErrorCode.None
-            || share is null
-        )
+        if (TryOpen(redrive.Key) is not { } share)
         {
             return new RedrivenShare(ErrorCode.LeaderNotAvailable, []);
         }
@@ -72,7 +108,7 @@ internal sealed class ShareLeaders : IDisposable
         RedriveOutcome[] outcomes = [];
         ErrorCode Redrive(ShareWindow window)
         {
-            outcomes = window.Redrive(redrive.Offsets, partition.View.LogStartOffset.Value);
+            outcomes = window.Redrive(redrive.Letters);
             return ErrorCode.None;
         }
 

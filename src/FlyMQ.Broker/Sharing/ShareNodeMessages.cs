@@ -136,19 +136,49 @@ internal sealed record LogBounds(IReadOnlyList<(TopicIdPartition Partition, long
         });
 }
 
-internal sealed record RedriveShare(ShareKey Key, IReadOnlyList<long> Offsets) : INodeMessage<RedriveShare>
+/// <summary>Asks a leader to load a group's state, although no member fetches.</summary>
+internal sealed record OpenShare(ShareKey Key) : INodeMessage<OpenShare>
 {
-    public static RedriveShare Read(ref MetadataReader reader) =>
-        new(ShareKey.Read(ref reader), reader.List(static (ref MetadataReader offset) => offset.Int()));
+    public static OpenShare Read(ref MetadataReader reader) => new(ShareKey.Read(ref reader));
+
+    public void Write(MetadataWriter writer) => Key.Write(writer);
+}
+
+/// <param name="IsOpen">False if the node does not lead the partition, or has no memory for it.</param>
+internal sealed record OpenedShare(bool IsOpen) : INodeMessage<OpenedShare>
+{
+    public static OpenedShare Read(ref MetadataReader reader) => new(reader.Bool());
+
+    public void Write(MetadataWriter writer) => writer.Bool(IsOpen);
+}
+
+internal sealed record RedriveShare(ShareKey Key, LetterList Letters) : INodeMessage<RedriveShare>
+{
+    public static RedriveShare Read(ref MetadataReader reader)
+    {
+        var (key, records) = (ShareKey.Read(ref reader), reader.List(ReadOffset));
+        var (partition, start, end) = (ShareKey.ReadPartition(ref reader), reader.Int(), reader.Int());
+        var letters = reader.List(ReadOffset);
+        return new(
+            key,
+            new(partition, start, end, [.. records.Select((at, i) => (letters.ElementAtOrDefault(i), at))])
+        );
+    }
 
     public void Write(MetadataWriter writer)
     {
         Key.Write(writer);
-        writer.List(Offsets, static (fields, offset) => fields.Int(offset));
+        writer.List(Letters.Letters, static (fields, one) => fields.Int(one.Record));
+        ShareKey.Write(writer, Letters.Partition);
+        writer.Int(Letters.Start);
+        writer.Int(Letters.End);
+        writer.List(Letters.Letters, static (fields, one) => fields.Int(one.Letter));
     }
+
+    private static long ReadOffset(ref MetadataReader reader) => reader.Int();
 }
 
-/// <param name="Outcomes">One for each offset; none after an error.</param>
+/// <param name="Outcomes">One for each letter; none after an error.</param>
 internal sealed record RedrivenShare(ErrorCode Error, IReadOnlyList<RedriveOutcome> Outcomes)
     : INodeMessage<RedrivenShare>
 {

@@ -37,6 +37,7 @@ internal sealed class ShareServices : IDisposable
         Sessions = new ShareSessions(Shares, parts.Options.MaxSessions, parts.Work.SessionPartitions);
         Acknowledgements = new Acknowledgements(fetching.Lookup, Shares);
         Leaders = new ShareLeaders(parts, Shares);
+        groups.LettersAwaited = (group, partition) => Leaders.Remind(new ShareKey(group, partition));
         Answers = new MemoryBudget(parts.Work.ListingBytes);
     }
 

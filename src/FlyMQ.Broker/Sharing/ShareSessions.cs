@@ -1,3 +1,4 @@
+using System.Net;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -8,6 +9,7 @@ namespace FlyMQ.Broker.Sharing;
 /// The share sessions of this node (KIP-932): one for each member that fetches here. A session ends with the epoch −1,
 /// or with its connection. Safe to use from any thread: one lock guards all sessions.
 /// </summary>
+/// <remarks>At a limit, the address that holds the most gives way to one that holds less.</remarks>
 /// <param name="maxPartitions">Of all sessions together.</param>
 internal sealed class ShareSessions(LedShares shares, int maxSessions, int maxPartitions)
 {
@@ -31,35 +33,49 @@ internal sealed class ShareSessions(LedShares shares, int maxSessions, int maxPa
         out ShareSession? session
     )
     {
-        lock (_gate)
+        while (true)
         {
-            var known = _sessions.GetValueOrDefault(names);
-            var growth = epoch switch
+            ShareSession? displaced;
+            lock (_gate)
             {
-                FirstEpoch => added.Count - (known?.Partitions.Count ?? 0),
-                LastEpoch => 0,
-                _ => added.Count(id => known?.Partitions.ContainsKey(id) != true),
-            };
-            var error =
-                known is null && epoch != FirstEpoch ? ErrorCode.ShareSessionNotFound
-                : epoch is not (FirstEpoch or LastEpoch) && epoch != known!.NextEpoch
-                    ? ErrorCode.InvalidShareSessionEpoch
-                : (known is null && _sessions.Count >= maxSessions) || _partitions + growth > maxPartitions
-                    ? ErrorCode.ShareSessionLimitReached
-                : ErrorCode.None;
-            session =
-                error != ErrorCode.None
-                    ? null
-                    : known ?? (_sessions[names] = new ShareSession(names, unchecked(++_lastHolder)));
-            if (session is not null && epoch != LastEpoch)
-            {
-                _partitions -= session.Partitions.Count;
-                session.Change(epoch, added, forgotten);
-                _partitions += session.Partitions.Count;
-                MoveTo(session, client);
+                var known = _sessions.GetValueOrDefault(names);
+                var growth = epoch switch
+                {
+                    FirstEpoch => added.Count - (known?.Partitions.Count ?? 0),
+                    LastEpoch => 0,
+                    _ => added.Count(id => known?.Partitions.ContainsKey(id) != true),
+                };
+                var lacksPartitions = _partitions + growth > maxPartitions;
+                var error =
+                    known is null && epoch != FirstEpoch ? ErrorCode.ShareSessionNotFound
+                    : epoch is not (FirstEpoch or LastEpoch) && epoch != known!.NextEpoch
+                        ? ErrorCode.InvalidShareSessionEpoch
+                    : (known is null && _sessions.Count >= maxSessions) || lacksPartitions
+                        ? ErrorCode.ShareSessionLimitReached
+                    : ErrorCode.None;
+                session =
+                    error != ErrorCode.None
+                        ? null
+                        : known ?? (_sessions[names] = new ShareSession(names, unchecked(++_lastHolder)));
+                if (session is not null && epoch != LastEpoch)
+                {
+                    _partitions -= session.Partitions.Count;
+                    session.Change(epoch, added, forgotten);
+                    _partitions += session.Partitions.Count;
+                    MoveTo(session, client);
+                }
+
+                displaced =
+                    error != ErrorCode.ShareSessionLimitReached ? null
+                    : lacksPartitions ? DisplacedBy(client.Network, growth, static one => one.Partitions.Count)
+                    : DisplacedBy(client.Network, wanted: 1, static _ => 1);
+                if (displaced is null)
+                {
+                    return error;
+                }
             }
 
-            return error;
+            Close(displaced);
         }
     }
 
@@ -94,6 +110,14 @@ internal sealed class ShareSessions(LedShares shares, int maxSessions, int maxPa
         {
             shares.Find(new ShareKey(session.Group, id))?.Change(window => window.ReleaseAll(session.Holder));
         }
+    }
+
+    /// <summary>The largest session of the address that holds the most, if that is more than the asking one would have.</summary>
+    private ShareSession? DisplacedBy(IPAddress asking, int wanted, Func<ShareSession, int> sizeOf)
+    {
+        var ofAddress = _sessions.Values.ToLookup(session => session.Client!.Network);
+        var largest = ofAddress.MaxBy(sessions => sessions.Sum(sizeOf));
+        return largest?.Sum(sizeOf) > ofAddress[asking].Sum(sizeOf) + wanted ? largest!.MaxBy(sizeOf) : null;
     }
 
     // A member that has connected anew keeps its records, whenever its old connection ends.

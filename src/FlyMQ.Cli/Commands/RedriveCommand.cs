@@ -38,7 +38,7 @@ internal static class RedriveCommand
                                 request
                             )
                         ),
-                    $"Deliver these records to {run.Get(Names.Group)} again, even those that an earlier redrive has delivered"
+                    $"Deliver these records to {run.Get(Names.Group)} again"
                 );
             }
         );
@@ -60,6 +60,7 @@ internal static class RedriveCommand
                 Redriven = sum.Redriven + part.Redriven,
                 Unfinished = sum.Unfinished + part.Unfinished,
                 Deleted = sum.Deleted + part.Deleted,
+                RedrivenBefore = sum.RedrivenBefore + part.RedrivenBefore,
             };
         }
 
@@ -70,20 +71,22 @@ internal static class RedriveCommand
     {
         var letters = $"{Words.Count(result.Letters, "dead letter")} in {result.DeadLetterTopic}";
         var report = result.DryRun
-            ? new Report().Line($"Would redrive the records of {letters}.")
+            ? new Report().Line($"Would redrive the records of {letters}, except those that were redriven before.")
             : new Report()
                 .Line($"Read {letters}.")
                 .Facts(
                     ("Redriven", result.Redriven),
                     ("Still unfinished", result.Unfinished),
-                    ("Deleted from their topic", result.Deleted)
+                    ("Deleted from their topic", result.Deleted),
+                    ("Redriven before", result.RedrivenBefore)
                 );
         var grid = Grid.Of(
             [result],
             ("letters", r => r.Letters),
             ("redriven", r => r.Redriven),
             ("unfinished", r => r.Unfinished),
-            ("deleted", r => r.Deleted)
+            ("deleted", r => r.Deleted),
+            ("redriven_before", r => r.RedrivenBefore)
         );
         return new Answer(Json.Of(result), grid, report);
     }

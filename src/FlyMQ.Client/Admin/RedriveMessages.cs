@@ -10,13 +10,15 @@ internal sealed record RedriveLetters(DateTimeOffset? Since = null, IReadOnlyLis
 
 /// <summary>Offsets of a partition of the dead-letter topic.</summary>
 /// <param name="End">The offset after the last one.</param>
+/// <param name="First">The offset at which the redrive has begun in this partition. Null if that is the start.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record LetterRange(int Partition, long Start, long End);
+internal sealed record LetterRange(int Partition, long Start, long End, long? First = null);
 
 /// <param name="Letters">The group's letters that this request has read.</param>
-/// <param name="Redriven">The records that are available again. 0 in a dry run, like the next two.</param>
+/// <param name="Redriven">The records that are available again. 0 in a dry run, like the next three.</param>
 /// <param name="Unfinished">The records that the group has yet to finish anyway.</param>
 /// <param name="Deleted">The records that their topic does not have any more, or whose topic the group has left.</param>
+/// <param name="RedrivenBefore">The letters that an earlier redrive has used. Their records are left alone.</param>
 /// <param name="Rest">The letters that are left for the next request. Those written after the first one are not.</param>
 internal sealed record RedriveResult(
     bool DryRun,
@@ -25,5 +27,6 @@ internal sealed record RedriveResult(
     long Redriven,
     long Unfinished,
     long Deleted,
+    long RedrivenBefore,
     IReadOnlyList<LetterRange> Rest
 );

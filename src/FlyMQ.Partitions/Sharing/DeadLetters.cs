@@ -6,9 +6,13 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Sharing;
 
 /// <summary>Makes the dead letters of one group and partition, with Kafka's headers (KIP-1191).</summary>
-internal sealed class DeadLetters(string group, Partition source, LeaderEpoch epoch, int maxOpenedBytes)
+/// <param name="topicId">The id of the source's topic, as tools show it.</param>
+internal sealed class DeadLetters(string group, Partition source, string topicId, LeaderEpoch epoch, int maxOpenedBytes)
 {
     private const string Prefix = "__dlq.errors.";
+
+    /// <summary>FlyMQ's own header. It tells the topic from a later one of the same name.</summary>
+    private const string TopicIdHeader = "flymq-topic-id";
     private const int ReadBytes = 64 << 10;
 
     /// <summary>More than the lengths and deltas of a record, or of a header.</summary>
@@ -41,11 +45,16 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
     public static LetterSource? SourceOf(in Records.Record letter, string group)
     {
         Dictionary<string, string> said = [];
+        string? topicId = null;
         foreach (var header in letter.Headers)
         {
             if (Encoding.UTF8.GetString(header.Key) is var name && name.StartsWith(Prefix, StringComparison.Ordinal))
             {
                 said[name[Prefix.Length..]] = Encoding.UTF8.GetString(header.Value);
+            }
+            else if (name == TopicIdHeader)
+            {
+                topicId = Encoding.UTF8.GetString(header.Value);
             }
         }
 
@@ -64,7 +73,7 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
                 CultureInfo.InvariantCulture,
                 out var offset
             )
-            ? new LetterSource(topic, partition, offset)
+            ? new LetterSource(topic, topicId, partition, offset)
             : null;
     }
 
@@ -131,6 +140,7 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
         var (offset, deliveries, death) = letters.Next!.Value;
         RecordHeader[] added =
         [
+            new(TopicIdHeader, Encoding.UTF8.GetBytes(topicId)),
             Header("topic", source.Topic),
             Header("partition", source.Id.Partition.ToString(CultureInfo.InvariantCulture)),
             Header("offset", offset.ToString(CultureInfo.InvariantCulture)),
@@ -165,4 +175,5 @@ internal sealed class DeadLetters(string group, Partition source, LeaderEpoch ep
 }
 
 /// <summary>The place of the record that a dead letter stands for.</summary>
-internal readonly record struct LetterSource(string Topic, int Partition, long Offset);
+/// <param name="TopicId">Null in a letter that Kafka has written.</param>
+internal readonly record struct LetterSource(string Topic, string? TopicId, int Partition, long Offset);

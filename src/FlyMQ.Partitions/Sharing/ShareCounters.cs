@@ -20,6 +20,9 @@ internal enum ShareEvent
     DeliveryLimit,
     Expired,
 
+    /// <summary>The log has deleted a record that was waiting in a window.</summary>
+    Deleted,
+
     /// <summary>A <c>flymq-deliver-at</c> header is no number.</summary>
     UnreadableDelay,
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.Records;
 
 namespace FlyMQ.Partitions.Sharing;
 
@@ -44,6 +45,18 @@ internal enum AcknowledgeType : sbyte
 /// <summary>A record that needs a dead letter.</summary>
 internal readonly record struct DyingRecord(long Offset, short Deliveries, Death Death);
 
+/// <summary>The letters for one partition's records among some offsets of a dead-letter topic.</summary>
+/// <param name="Partition">Of the dead-letter topic.</param>
+/// <param name="Start">Letters from here on that the list lacks have been redriven already.</param>
+/// <param name="End">The offset after the last one that was read.</param>
+/// <param name="Letters">The offset of each letter, ascending, and that of its record.</param>
+internal sealed record LetterList(
+    TopicIdPartition Partition,
+    long Start,
+    long End,
+    IReadOnlyList<(long Letter, long Record)> Letters
+);
+
 /// <summary>The outcome of a redrive for one record. Nodes send each other these numbers.</summary>
 internal enum RedriveOutcome : byte
 {
@@ -55,4 +68,7 @@ internal enum RedriveOutcome : byte
 
     /// <summary>The window is full, or the record has not left it yet. The caller may ask again.</summary>
     Later = 3,
+
+    /// <summary>An earlier redrive has used the letter.</summary>
+    Earlier = 4,
 }

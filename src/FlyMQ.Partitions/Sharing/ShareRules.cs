@@ -13,6 +13,9 @@ internal sealed record ShareRules
     /// <summary>With so many other unfinished records, the leader reads no further.</summary>
     public int MaxWaiting { get; init; } = 100_000;
 
+    /// <summary>The same for all unfinished records, while the node or the coordinator is short of memory.</summary>
+    public int MaxWithoutMemory { get; init; } = 256;
+
     public bool ReadsCommitted { get; init; }
 
     public bool MayRenew { get; init; } = true;

@@ -17,18 +17,20 @@ internal sealed class ShareWindow
 
     private readonly WindowPages _pages = new();
     private readonly KeyQueues _keys;
+    private readonly WindowRedrives _redrives;
     private readonly ShareCounters _counters;
     private long _logStartOffset;
 
     /// <param name="stored">The result of a load.</param>
     /// <param name="startOffset">Where a group without a position begins.</param>
-    /// <param name="endOffset">The end of the log. It is below the position after an unclean election.</param>
+    /// <param name="endOffset">The end of the log that the last leader had. An unclean election can lower it.</param>
     public ShareWindow(ShareState stored, long startOffset, long endOffset, ShareRules rules, ShareCounters counters)
     {
         _keys = new KeyQueues(_pages);
         _counters = counters;
         Rules = rules;
         Changes = new WindowChanges(stored.Head, _pages, _keys);
+        _redrives = new WindowRedrives(stored.Head, _pages, Changes);
         NextOffset = Math.Min(stored.Head.NextOffset < 0 ? startOffset : stored.Head.NextOffset, endOffset);
         if (NextOffset != stored.Head.NextOffset)
         {
@@ -37,20 +39,22 @@ internal sealed class ShareWindow
 
         foreach (var run in stored.Pages.SelectMany(page => page.Runs))
         {
-            if (run.FirstOffset + run.Count > NextOffset)
+            var counted = run.Redrive > stored.Head.Redrives ? 0 : Math.Min(run.Count, NextOffset - run.FirstOffset);
+            if (counted < run.Count)
             {
                 // A store that was cut short has written the page, but not the head.
                 Changes.NoteRead(run.FirstOffset);
             }
 
-            for (var offset = run.FirstOffset; offset < Math.Min(run.FirstOffset + run.Count, NextOffset); offset++)
+            for (var offset = run.FirstOffset; offset < run.FirstOffset + counted; offset++)
             {
                 ref var record = ref _pages.Add(offset);
                 record.Death = (Death)run.Death;
                 record.State = record.Death == Death.None ? RecordState.Waiting : RecordState.Dying;
                 record.Deliveries = run.Deliveries;
-                record.Marks = (run.IsRedriven ? RecordMarks.Redriven : 0) | UnreadIfInspected;
+                record.Marks = run.IsRedriven ? RecordMarks.Redriven : 0;
                 Delay(ref record, run.DueMs);
+                ForgetFacts(ref record);
             }
         }
 
@@ -64,7 +68,7 @@ internal sealed class ShareWindow
     /// <summary>The first offset that has not been read.</summary>
     public long NextOffset { get; private set; }
 
-    /// <summary>Set while the node or the coordinator is short of memory. Then only an empty window reads on.</summary>
+    /// <summary>Set while the node or the coordinator is short of memory. Then only a small window reads on.</summary>
     public bool LacksMemory { get; set; }
 
     public WindowTotals Totals => _pages.Totals;
@@ -78,8 +82,9 @@ internal sealed class ShareWindow
     public bool HasDying => _pages.Dying.First != Never;
 
     /// <summary>The records that the window may still read ahead.</summary>
-    private int Room =>
-        LacksMemory && Totals.Records > 0 ? 0 : Math.Max(0, Rules.MaxWaiting - (Totals.Records - Totals.Acquired));
+    private int Room => Math.Max(0, Math.Min(Rules.MaxWaiting - (Totals.Records - Totals.Acquired), RoomInMemory));
+
+    private int RoomInMemory => LacksMemory ? Rules.MaxWithoutMemory - Totals.Records : int.MaxValue;
 
     private RecordMarks UnreadIfInspected => Rules.Inspects ? RecordMarks.Unread : RecordMarks.None;
 
@@ -98,8 +103,7 @@ internal sealed class ShareWindow
         {
             foreach (ref var record in _pages.Touch(page))
             {
-                record.ExpiresMs = 0;
-                record.Marks = (record.Marks & ~RecordMarks.Unread) | UnreadIfInspected;
+                ForgetFacts(ref record);
             }
         }
 
@@ -167,7 +171,7 @@ internal sealed class ShareWindow
         if (logStartOffset > _logStartOffset || Math.Min(_pages.Ready.First, _pages.Unread.First) < logStartOffset)
         {
             _logStartOffset = logStartOffset;
-            Skip(0, logStartOffset);
+            _counters.Add(ShareEvent.Deleted, Skip(0, logStartOffset));
             _pages.Reindex();
         }
     }
@@ -226,7 +230,7 @@ internal sealed class ShareWindow
     )
     {
         var (locks, goesOn) = (Rules.MaxLocks - Totals.Acquired, true);
-        var (mayReadOn, firstReady) = (!Rules.Inspects && Room > 0, _pages.Ready.First);
+        var (newRecords, firstReady) = (!Rules.Inspects && Room > 0 ? RoomInMemory : 0, _pages.Ready.First);
         foreach (var batch in batches)
         {
             Skip(from, batch.IsDeliverable ? batch.First : batch.Last + 1);
@@ -234,7 +238,7 @@ internal sealed class ShareWindow
             for (var offset = Math.Max(from, batch.First); batch.IsDeliverable && offset <= batch.Last; offset++)
             {
                 offset = Math.Max(offset, Math.Min(firstReady, NextOffset));
-                if (offset > batch.Last || (offset >= NextOffset && !(offset == NextOffset && mayReadOn)))
+                if (offset > batch.Last || (offset >= NextOffset && !(offset == NextOffset && newRecords-- > 0)))
                 {
                     break;
                 }
@@ -351,34 +355,12 @@ internal sealed class ShareWindow
         _pages.Reindex();
     }
 
-    /// <summary>Makes finished records available again, with all their deliveries, once that is stored.</summary>
-    public RedriveOutcome[] Redrive(IReadOnlyList<long> offsets, long logStartOffset)
-    {
-        var room = Room;
-        var outcomes = new RedriveOutcome[offsets.Count];
-        foreach (var (i, offset) in offsets.Index())
-        {
-            ref var record = ref _pages.Find(offset);
-            var isKnown = !Unsafe.IsNullRef(ref record);
+    /// <inheritdoc cref="WindowRedrives.Redrive"/>
+    public RedriveOutcome[] Redrive(LetterList letters) =>
+        _redrives.Redrive(letters, (_logStartOffset, NextOffset), Room, UnreadIfInspected);
 
-            // A letter can be read before its record is finished. Such a record has to be asked for again.
-            outcomes[i] =
-                offset < logStartOffset ? RedriveOutcome.Deleted
-                : isKnown && record.State is RecordState.Dying or RecordState.Finished ? RedriveOutcome.Later
-                : isKnown || offset >= NextOffset ? RedriveOutcome.Unfinished
-                : room-- > 0 ? RedriveOutcome.Redriven
-                : RedriveOutcome.Later;
-            if (outcomes[i] == RedriveOutcome.Redriven)
-            {
-                record = ref _pages.Add(offset);
-                record.Marks = RecordMarks.Redriven | UnreadIfInspected;
-                Changes.NoteChange(ref record);
-            }
-        }
-
-        _pages.Reindex();
-        return outcomes;
-    }
+    /// <summary>The next change for the coordinator. <see cref="Changes"/> has to hear how that has ended.</summary>
+    public ShareState BeginStore() => Changes.BeginStore(NextOffset, _redrives);
 
     /// <param name="dueMs">0 for no delay.</param>
     private static void Delay(ref WindowRecord record, long dueMs)
@@ -390,6 +372,29 @@ internal sealed class ShareWindow
         }
     }
 
+    /// <summary>Has a record read again, if the rules need that. Otherwise no header holds it back any more.</summary>
+    private void ForgetFacts(ref WindowRecord record)
+    {
+        record.ExpiresMs = 0;
+        record.Marks = (record.Marks & ~RecordMarks.Unread) | UnreadIfInspected;
+        if (!Rules.Inspects && record.Deliveries == 0)
+        {
+            MoveDueTime(ref record, dueMs: 0, isAhead: false);
+        }
+    }
+
+    private void MoveDueTime(ref WindowRecord record, long dueMs, bool isAhead)
+    {
+        if (record.DueMs != dueMs)
+        {
+            // The coordinator needs the time for the group's lag.
+            record.DueMs = dueMs;
+            record.Marks = (record.Marks & ~RecordMarks.Delayed) | (isAhead ? RecordMarks.Delayed : RecordMarks.None);
+            Changes.NoteRead(record.Offset);
+            Changes.RequestStore();
+        }
+    }
+
     private ref WindowRecord ReadNext()
     {
         Changes.NoteRead(NextOffset);
@@ -397,13 +402,15 @@ internal sealed class ShareWindow
     }
 
     /// <summary>Takes in that the offsets from one up to another have nothing to deliver.</summary>
-    private void Skip(long from, long until)
+    /// <returns>The number of waiting records among them.</returns>
+    private int Skip(long from, long until)
     {
         if (from >= until)
         {
-            return;
+            return 0;
         }
 
+        var skipped = 0;
         if (from < NextOffset)
         {
             foreach (var page in _pages.Between(from, until - 1))
@@ -416,6 +423,7 @@ internal sealed class ShareWindow
                         if (record.State == RecordState.Waiting)
                         {
                             Finish(ref record);
+                            skipped++;
                         }
                     }
                 }
@@ -428,6 +436,8 @@ internal sealed class ShareWindow
             NextOffset = until;
             Changes.RequestStore();
         }
+
+        return skipped;
     }
 
     private void Learn(ref WindowRecord record, in RecordFacts facts, ShareTime now)
@@ -448,17 +458,12 @@ internal sealed class ShareWindow
 
         var expires = Rules.TtlMs > 0 && facts.TimestampMs >= 0 && !record.Has(RecordMarks.Redriven);
         record.ExpiresMs = expires ? Math.Max(bornMs, dueMs) + Rules.TtlMs : 0;
-        if (
-            record.State == RecordState.Waiting
-            && !TryGiveUp(ref record, now)
-            && dueMs > Math.Max(record.DueMs, Math.Min(bornMs, now.UnixMs))
-        )
+        if (record.State == RecordState.Waiting && !TryGiveUp(ref record, now))
         {
-            // The coordinator needs the time for the group's lag.
-            record.DueMs = dueMs;
-            record.Marks |= dueMs > now.UnixMs ? RecordMarks.Delayed : RecordMarks.None;
-            Changes.NoteRead(record.Offset);
-            Changes.RequestStore();
+            // Only a back-off outlasts the rules under which it was set.
+            var heldMs = dueMs > Math.Min(bornMs, now.UnixMs) ? dueMs : 0;
+            heldMs = record.Deliveries > 0 ? Math.Max(heldMs, record.DueMs) : heldMs;
+            MoveDueTime(ref record, heldMs, isAhead: heldMs > now.UnixMs);
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
     /// <summary>Asks for a store. One without changes still tells whether the window has been fenced.</summary>
     public void RequestStore() => Version++;
 
-    public ShareState BeginStore(long nextOffset)
+    public ShareState BeginStore(long nextOffset, WindowRedrives redrives)
     {
         List<SharePageValue> changed = [];
         foreach (var number in _stale)
@@ -62,7 +62,7 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
                 {
                     Number = number,
                     StateEpoch = loaded.StateEpoch,
-                    Runs = page?.ToRuns() ?? [],
+                    Runs = page?.ToRuns(redrives.Count) ?? [],
                 }
             );
         }
@@ -78,6 +78,9 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
             LoadEpoch = loaded.LoadEpoch,
             Sequence = ++_sequence,
             NextOffset = nextOffset,
+            NextOffsetEpoch = loaded.LeaderEpoch,
+            Redrives = redrives.Count,
+            UsedLetters = redrives.Used,
         };
         return new ShareState(head, changed);
     }

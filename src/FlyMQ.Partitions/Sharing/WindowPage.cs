@@ -76,7 +76,8 @@ internal sealed class WindowPage(long number)
     }
 
     /// <summary>The page as it is stored. Locks are not, so an acquired record is listed as it was before.</summary>
-    public List<SharePageValue.Run> ToRuns()
+    /// <param name="redrive">The number of the newest redrive, whose records must not count without their head.</param>
+    public List<SharePageValue.Run> ToRuns(int redrive)
     {
         List<SharePageValue.Run> runs = [];
         SharePageValue.Run? last = null;
@@ -89,11 +90,12 @@ internal sealed class WindowPage(long number)
 
             var deliveries = (sbyte)(record.Deliveries - (record.State == RecordState.Acquired ? 1 : 0));
             var (death, isRedriven) = ((sbyte)record.Death, record.Has(RecordMarks.Redriven));
+            var needs = isRedriven && record.Deliveries == 0 && record.Has(RecordMarks.Unstored) ? redrive : 0;
             if (
                 last is null
                 || last.FirstOffset + last.Count != record.Offset
-                || (last.Death, last.Deliveries, last.IsRedriven, last.DueMs)
-                    != (death, deliveries, isRedriven, record.DueMs)
+                || (last.Death, last.Deliveries, last.IsRedriven, last.DueMs, last.Redrive)
+                    != (death, deliveries, isRedriven, record.DueMs, needs)
             )
             {
                 last = new SharePageValue.Run
@@ -103,6 +105,7 @@ internal sealed class WindowPage(long number)
                     Deliveries = deliveries,
                     IsRedriven = isRedriven,
                     DueMs = record.DueMs,
+                    Redrive = needs,
                 };
                 runs.Add(last);
             }

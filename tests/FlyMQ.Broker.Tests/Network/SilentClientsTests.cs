@@ -1,10 +1,12 @@
 using FlyMQ.Broker.Tests.Dispatch;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using static FlyMQ.Broker.Tests.Running.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
@@ -79,6 +81,33 @@ public sealed class SilentClientsTests(SampleBroker broker) : IClassFixture<Samp
             var fetch = Fetch("empty", 0);
             (fetch.MinBytes, fetch.MaxWaitMs) = (1, Minutes);
             fetch.ForgottenTopicsData = [new() { Topic = "forgotten", Partitions = [0] }];
+            return fetch;
+        }
+    }
+
+    // Each has a session of its own, and has named its partition and a forgotten one a thousand times.
+    [Fact]
+    public async Task Share_fetches_that_wait_keep_little()
+    {
+        await using var scene = await ShareScene.OpenAsync(broker);
+        var worker = await scene.JoinAsync();
+        byte[][] frames = [.. Enumerable.Range(0, SilentCrowd.Size).Select(number => LongestStrings.FrameOf(Waiting(number), 2))];
+
+        await SilentCrowd.KeepsWhatIsCountedAsync(
+            broker,
+            "A share fetch that waits",
+            async crowd =>
+            {
+                await crowd.SendAsync(number => frames[number]);
+                await Until.TrueAsync(() => Task.FromResult(broker.Load.RequestsInFlight >= SilentCrowd.Size), "fetches that wait");
+            });
+
+        ShareFetchRequest Waiting(int number)
+        {
+            var fetch = worker.NextFetch(waitMs: Minutes);
+            (fetch.MemberId, fetch.ShareSessionEpoch) = ($"silent-{number}", 0);
+            fetch.Topics[0].Partitions = [.. Enumerable.Repeat(fetch.Topics[0].Partitions[0], 1000)];
+            fetch.ForgottenTopicsData = [new() { TopicId = scene.TopicId, Partitions = [.. Enumerable.Repeat(1, 1000)] }];
             return fetch;
         }
     }

@@ -156,12 +156,12 @@ public sealed class QueueFeatureTests(ShareBroker broker) : IClassFixture<ShareB
         var worker = await scene.JoinAsync();
         var memory = own.Broker.Sharing.Parts.Memory;
         memory.Change(memory.Limit, payer: "");
-        await scene.ProduceAsync("a", "b");
+        await scene.ProduceAsync([.. Enumerable.Range(0, 300).Select(n => $"{n}")]);
 
-        Assert.Equal("a", await worker.FetchAsync(maxRecords: 1));
+        Assert.Equal(string.Join(' ', Enumerable.Range(0, 256)), await worker.FetchAsync(isExact: false));
         await worker.GetsNothingAsync();
         await worker.AcknowledgeAsync(Accept, 0);
-        Assert.Equal("b", await worker.FetchAsync());
+        Assert.Equal("256", await worker.FetchAsync());
     }
 
     [Fact]
@@ -226,7 +226,8 @@ public sealed class QueueFeatureTests(ShareBroker broker) : IClassFixture<ShareB
         await scene.UntilProgressAsync(1, 1);
         Assert.Equal([scene.Letter(0, 0, "Record expired.")], await scene.LettersAsync());
 
-        var redrive = new RedriveShare(new ShareKey(scene.Group, new TopicIdPartition(scene.TopicId, 0)), [0, 1, -1]);
+        var letters = new LetterList(default, 0, 3, [(0, 0), (1, 1), (2, -1)]);
+        var redrive = new RedriveShare(new ShareKey(scene.Group, new TopicIdPartition(scene.TopicId, 0)), letters);
         var redriven = await broker.Broker.Sharing.Leaders.RedriveAsync(redrive, default);
         Assert.Equal(ErrorCode.None, redriven.Error);
         Assert.Equal([RedriveOutcome.Redriven, RedriveOutcome.Unfinished, RedriveOutcome.Deleted], redriven.Outcomes);

@@ -3,6 +3,7 @@ using System.Text;
 using FlyMQ.Broker.Tests.Configs;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;
@@ -48,7 +49,7 @@ internal sealed class ShareScene(TestBroker broker, Client admin, string name, G
 
     public string Topic => name;
 
-    public string Group => $"a:{name}";
+    public string Group { get; private init; } = $"a:{name}";
 
     public Guid TopicId => topicId;
 
@@ -118,6 +119,9 @@ internal sealed class ShareScene(TestBroker broker, Client admin, string name, G
         return builder.Build();
     }
 
+    /// <summary>The same group in another topic. It needs no disposal.</summary>
+    public ShareScene Reading(string topic, Guid id) => new(broker, admin, topic, id) { Group = Group };
+
     public Task<ErrorCode> SetAsync(string setting) =>
         AlterConfigsTests.AlterAsync(admin, GroupResource, Group, (setting.Split('=')[0], 0, setting.Split('=')[1]));
 
@@ -157,7 +161,8 @@ internal sealed class ShareScene(TestBroker broker, Client admin, string name, G
 
     /// <summary>The headers that the broker gives a dead letter.</summary>
     public string Letter(long offset, int deliveries, string message) =>
-        $"|__dlq.errors.topic:{name}|__dlq.errors.partition:0|__dlq.errors.offset:{offset}|__dlq.errors.group:{Group}"
+        $"|flymq-topic-id:{KafkaUuid.ToText(topicId)}"
+        + $"|__dlq.errors.topic:{name}|__dlq.errors.partition:0|__dlq.errors.offset:{offset}|__dlq.errors.group:{Group}"
         + $"|__dlq.errors.delivery.count:{deliveries}|__dlq.errors.message:{message}";
 
     public async Task<IEnumerable<string>> LettersAsync() =>

@@ -51,6 +51,9 @@ internal sealed class ShareGroup(
     /// <summary>When the shard's listener is to hear of the group, because delayed records may have joined its lag.</summary>
     public long ReportsAtMs { get; private set; } = long.MaxValue;
 
+    /// <summary>When leaders are to be reminded of records that wait for their dead letters.</summary>
+    public long RemindsAtMs { get; private set; } = long.MaxValue;
+
     public IEnumerable<string> SubscribedNames => _members.Values.SelectMany(m => m.Metadata.SubscribedTopicNames);
 
     public override string Kind => Name;
@@ -68,7 +71,8 @@ internal sealed class ShareGroup(
     public override IEnumerable<CoordinatorRecord> Tombstones =>
         Parts.Select(record => record.ToTombstone()).Append(new ShareEpochRecord(Id, null));
 
-    public override long NextDeadlineMs => Math.Max(Math.Min(Sessions.EarliestDeadlineMs, ReportsAtMs), PausedUntilMs);
+    public override long NextDeadlineMs =>
+        Math.Max(Math.Min(Sessions.EarliestDeadlineMs, Math.Min(ReportsAtMs, RemindsAtMs)), PausedUntilMs);
 
     private IEnumerable<ShareRecord> Parts => _members.Values.Select(member => member.Record).Concat(Positions.Records);
 
@@ -111,6 +115,15 @@ internal sealed class ShareGroup(
                     ReportsAtMs = Math.Min(ReportsAtMs, context.NowMs + ReportIntervalMs);
                 }
 
+                if (
+                    RemindsAtMs == long.MaxValue
+                    && record is SharePageRecord { Value: { } listing }
+                    && SharePosition.ListsDying(listing)
+                )
+                {
+                    RemindsAtMs = context.NowMs + Options.HeartbeatIntervalMs.Value;
+                }
+
                 break;
         }
     }
@@ -122,6 +135,14 @@ internal sealed class ShareGroup(
         var dueMs = Positions.Partitions.Values.Min(p => p.ProgressAt(context.UnixMs)?.NextDueMs) ?? long.MaxValue;
         ReportsAtMs =
             dueMs == long.MaxValue ? dueMs : context.NowMs + Math.Max(ReportIntervalMs, dueMs - context.UnixMs);
+    }
+
+    /// <summary>The partitions in which records wait for their letters. While there are any, this is due again.</summary>
+    public List<TopicIdPartition> TakeReminders(long nowMs)
+    {
+        List<TopicIdPartition> waiting = [.. Positions.Partitions.Where(p => p.Value.AwaitsLetters).Select(p => p.Key)];
+        RemindsAtMs = waiting.Count == 0 ? long.MaxValue : nowMs + Options.HeartbeatIntervalMs.Value;
+        return waiting;
     }
 
     public void Seen(string memberId, long nowMs) => Sessions.Renew(memberId, nowMs, Options.SessionTimeoutMs.Value);

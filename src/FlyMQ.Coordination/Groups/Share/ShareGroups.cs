@@ -28,6 +28,9 @@ internal sealed class ShareGroups(
     /// <summary>What each group was charged for its positions.</summary>
     public GroupCharges Charges { get; } = new(offsetMemory);
 
+    /// <summary>Hears of a group and a partition with unwritten dead letters. A new leader knows nothing of them.</summary>
+    public Action<string, TopicIdPartition>? Remind { get; set; }
+
     /// <summary>True if leaders are to read no further ahead, because what they read is stored here.</summary>
     public bool LacksMemory => offsetMemory.IsNearlyFull;
 
@@ -161,13 +164,18 @@ internal sealed class ShareGroups(
             Find(id)?.Positions.RecordsOf(topicId => topics.NameOf(topicId) is null).Any() == true
         );
 
-    /// <summary>Removes members that are silent.</summary>
+    /// <summary>Removes members that are silent, and reminds leaders of dead letters.</summary>
     /// <returns>True if the group's lag may have grown, because delayed records have become due.</returns>
     public bool Tick(ShareGroup group, Effects effects, ShardContext context)
     {
         if (group.Sessions.Overdue(context.NowMs) is [_, ..] silent)
         {
             heartbeats.Remove(group, silent.ConvertAll(s => s.MemberId), MemberChangeKind.Expired, effects, context);
+        }
+
+        if (context.NowMs >= group.RemindsAtMs)
+        {
+            group.TakeReminders(context.NowMs).ForEach(partition => Remind?.Invoke(group.Id, partition));
         }
 
         if (context.NowMs < group.ReportsAtMs)

@@ -31,7 +31,8 @@ internal sealed class SharePositions
         record.IsTombstone
             ? 0
             : (sizeof(char) * record.Group.Length)
-                + (record is SharePageRecord page ? BytesOf(page.Value!) : EntryBytes);
+                + (record is SharePageRecord page ? BytesOf(page.Value!) : EntryBytes)
+                + (RunBytes * ((record as ShareHeadRecord)?.Value!.UsedLetters.Count ?? 0));
 
     public static long BytesOf(SharePageValue page) => EntryBytes + (RunBytes * page.Runs.Count);
 
@@ -122,6 +123,10 @@ internal sealed class SharePosition
     public IEnumerable<ShareRecord> Records =>
         HeadRecord is null ? PageRecords.Values : PageRecords.Values.Prepend<ShareRecord>(HeadRecord);
 
+    public bool AwaitsLetters => Pages.Any(ListsDying);
+
+    public static bool ListsDying(SharePageValue page) => page.Runs.Exists(run => run.Death != 0);
+
     /// <returns>Null if the group has no position here.</returns>
     public ShareProgress? ProgressAt(long unixMs)
     {
@@ -136,7 +141,10 @@ internal sealed class SharePosition
         {
             foreach (var run in page.Runs)
             {
-                if (Math.Min(run.Count, next - run.FirstOffset) is not (> 0 and var count))
+                if (
+                    run.Redrive > head.Redrives
+                    || Math.Min(run.Count, next - run.FirstOffset) is not (> 0 and var count)
+                )
                 {
                     continue;
                 }

@@ -117,7 +117,9 @@ internal sealed record ShareHeadRecord(string Group, TopicIdPartition Partition,
 {
     public const short KeyVersion = 1001;
 
-    public override long Bytes => MinBytes + Group.Length;
+    private const int RangeBytes = 37;
+
+    public override long Bytes => MinBytes + Group.Length + (RangeBytes * (Value?.UsedLetters.Count ?? 0));
 
     public override bool IsTombstone => Value is null;
 

@@ -34,13 +34,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             return new LoadedShare(ErrorCode.FencedLeaderEpoch);
         }
 
-        var head = new ShareHeadValue
-        {
-            StateEpoch = before.StateEpoch,
-            LeaderEpoch = leaderEpoch,
-            LoadEpoch = unchecked(before.LoadEpoch + 1),
-            NextOffset = before.NextOffset,
-        };
+        var head = Fenced(before, leaderEpoch, unchecked(before.LoadEpoch + 1), sequence: 0);
         var record = new ShareHeadRecord(group.Id, partition, head);
         if (
             position?.Head is null
@@ -76,7 +70,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             return ErrorCode.FencedStateEpoch;
         }
 
-        if (pages.Count == 0 && head.NextOffset == before.NextOffset)
+        if (pages.Count == 0 && (head.NextOffset, head.Redrives) == (before.NextOffset, before.Redrives))
         {
             return ErrorCode.None;
         }
@@ -84,14 +78,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
         if (head.Sequence > before.Sequence + 1)
         {
             // An earlier store may still come. It must not replace these pages, even if a crash takes the last record.
-            var fence = new ShareHeadValue
-            {
-                StateEpoch = before.StateEpoch,
-                LeaderEpoch = before.LeaderEpoch,
-                LoadEpoch = before.LoadEpoch,
-                Sequence = head.Sequence - 1,
-                NextOffset = before.NextOffset,
-            };
+            var fence = Fenced(before, before.LeaderEpoch, before.LoadEpoch, head.Sequence - 1);
             effects.Records.Add(new ShareHeadRecord(group.Id, partition, fence));
         }
 
@@ -141,6 +128,20 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
         effects.WhenApplied = applied => applied.Payer = payer;
         return true;
     }
+
+    /// <summary>The same position with other numbers that fence.</summary>
+    private static ShareHeadValue Fenced(ShareHeadValue head, int leaderEpoch, int loadEpoch, long sequence) =>
+        new()
+        {
+            StateEpoch = head.StateEpoch,
+            LeaderEpoch = leaderEpoch,
+            LoadEpoch = loadEpoch,
+            Sequence = sequence,
+            NextOffset = head.NextOffset,
+            NextOffsetEpoch = head.NextOffsetEpoch,
+            Redrives = head.Redrives,
+            UsedLetters = head.UsedLetters,
+        };
 
     private static IEnumerable<ShareRecord> PageTombstones(
         SharePosition? position,

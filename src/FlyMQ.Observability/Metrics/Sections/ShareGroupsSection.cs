@@ -38,6 +38,7 @@ internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
         (ShareEvent.Redelivered, "redelivered"),
         (ShareEvent.DeliveryLimit, "delivery_limit"),
         (ShareEvent.Expired, "expired"),
+        (ShareEvent.Deleted, "deleted"),
         (ShareEvent.UnreadableDelay, "unreadable_delay"),
     ];
 

@@ -20,4 +20,29 @@ public sealed partial class ShareHeadValue
     /// A record below this offset is finished, unless a page lists it. −1 until a leader has chosen the start.
     /// </summary>
     public long NextOffset { get; set; }
+
+    /// <summary>The leader epoch in whose log <see cref="NextOffset"/> counts. −1 until a leader has stored that.</summary>
+    [Tag(0)]
+    public int NextOffsetEpoch { get; set; } = -1;
+
+    /// <summary>Rises with each redrive.</summary>
+    [Tag(1)]
+    public int Redrives { get; set; }
+
+    /// <summary>The dead letters that redrives have used, the newest last.</summary>
+    [Tag(2)]
+    public List<LetterRange> UsedLetters { get; set; } = [];
+
+    /// <summary>Offsets in a partition of a dead-letter topic.</summary>
+    public sealed partial class LetterRange
+    {
+        public Guid TopicId { get; set; }
+
+        public int Partition { get; set; }
+
+        public long Start { get; set; }
+
+        /// <summary>The offset after the last one.</summary>
+        public long End { get; set; }
+    }
 }

@@ -34,5 +34,9 @@ public sealed partial class SharePageValue
 
         /// <summary>The time before which they are not delivered, in ms since 1970.</summary>
         public long DueMs { get; set; }
+
+        /// <summary>The records count only if <see cref="ShareHeadValue.Redrives"/> has reached this number.</summary>
+        [Tag(0)]
+        public int Redrive { get; set; }
     }
 }

@@ -3,18 +3,23 @@ using FlyMQ.Partitions.Sharing;
 
 namespace FlyMQ.Broker.Tests.Sharing.Simulation;
 
-/// <summary>A partition's log, and all that an observer has seen of its records. It holds the invariants.</summary>
-internal sealed class QueueModel(ShareRules rules)
+/// <summary>All that an observer has seen of a partition's records since one reset. It holds the invariants.</summary>
+/// <param name="firstOffset">The reset's. Records below it count as accepted.</param>
+internal sealed class QueueModel(ShareRules rules, SimulatedLog log, long firstOffset)
 {
-    private readonly List<ShareBatch> _batches = [];
+    private readonly Dictionary<long, Job> _jobs = [];
 
-    public SortedDictionary<long, Job> Jobs { get; } = [];
+    /// <summary>The letters that a redrive has used without bringing their records back.</summary>
+    private readonly HashSet<long> _needless = [];
 
-    public long StartOffset { get; set; }
+    /// <summary>True once a later reset has been answered.</summary>
+    public bool IsReplaced { get; set; }
 
-    public long EndOffset { get; private set; }
+    private long StartOffset => log.StartOffset;
 
-    private IEnumerable<Job> Retained => Jobs.Values.Where(job => job.Facts.Offset >= StartOffset);
+    private long EndOffset => log.EndOffset;
+
+    private IEnumerable<Job> Retained => log.Records.Keys.Where(offset => offset >= StartOffset).Select(JobAt);
 
     public static void Require(bool holds, string invariant, long offset)
     {
@@ -24,34 +29,44 @@ internal sealed class QueueModel(ShareRules rules)
         }
     }
 
-    /// <summary>Appends a batch or a marker. Some come after a gap, as compaction leaves them, so that pages are many.</summary>
-    public void Append(Random random, long unixMs)
+    public Job JobAt(long offset) =>
+        _jobs.GetValueOrDefault(offset)
+        ?? (
+            _jobs[offset] = new Job(log.Records[offset])
+            {
+                IsAccepted = offset < firstOffset,
+                IsStoredAsFinished = offset < firstOffset,
+                SettledInEpoch = offset < firstOffset ? 0 : int.MaxValue,
+            }
+        );
+
+    public void Redriven(IEnumerable<((long Letter, long Record), RedriveOutcome)> outcomes, bool isAnswered)
     {
-        var first = EndOffset + (random.Next(4) == 0 ? random.Next(300) : 0);
-        var batch = new ShareBatch(first, first + random.Next(8), IsDeliverable: random.Next(8) > 0);
-        for (var offset = first; batch.IsDeliverable && offset <= batch.Last; offset++)
+        foreach (var ((letter, offset), outcome) in outcomes)
         {
-            var deliverAtMs = random.Next(3) == 0 ? unixMs + random.Next(3000) : 0;
-            Jobs[offset] = new Job(
-                new RecordFacts(offset, unixMs, deliverAtMs, random.Next(5) == 0 ? null : (ulong)random.Next(6))
-            );
+            var job = JobAt(offset);
+            job.IsRedriven |= outcome == RedriveOutcome.Redriven;
+            job.IsRedriveAnswered |=
+                isAnswered
+                && (
+                    outcome == RedriveOutcome.Redriven
+                    || (outcome == RedriveOutcome.Earlier && !_needless.Contains(letter))
+                );
+            if (outcome is RedriveOutcome.Unfinished or RedriveOutcome.Deleted)
+            {
+                _needless.Add(letter);
+            }
         }
-
-        _batches.Add(batch);
-        EndOffset = batch.Last + 1;
     }
-
-    public ShareBatch[] Read(long from, int batches) => [.. _batches.Where(batch => batch.Last >= from).Take(batches)];
-
-    public RecordFacts[] FactsOf(long from, long until) =>
-        [.. Jobs.Values.Select(job => job.Facts).Where(facts => facts.Offset >= from && facts.Offset < until)];
 
     /// <param name="latestUnixMs">The latest time that the clock has ever shown.</param>
     public void Delivered(long offset, int deliveries, int leaderEpoch, long unixMs, long latestUnixMs)
     {
-        Require(Jobs.TryGetValue(offset, out var job), "an offset without a record is delivered", offset);
+        Require(log.Records.ContainsKey(offset), "an offset without a record is delivered", offset);
+        Require(!IsReplaced, "a new session gets a record from before the reset", offset);
+        var job = JobAt(offset);
         Require(deliveries <= rules.DeliveryLimit, "a record is delivered too often", offset);
-        job!.MostDeliveries = Math.Max(job.MostDeliveries, deliveries);
+        job.MostDeliveries = Math.Max(job.MostDeliveries, deliveries);
         if (job.IsRedriven)
         {
             job.HasComeAgain = true;
@@ -87,7 +102,7 @@ internal sealed class QueueModel(ShareRules rules)
         var listed = (
             from run in position.Pages.SelectMany(page => page.Runs)
             from i in Enumerable.Range(0, run.Count)
-            where run.FirstOffset + i < progress.NextOffset
+            where run.FirstOffset + i < progress.NextOffset && run.Redrive <= position.Head!.Redrives
             select (Offset: run.FirstOffset + i, run.Deliveries)
         ).ToDictionary();
         foreach (var job in Retained.Where(job => job.Facts.Offset < progress.NextOffset))
@@ -101,7 +116,12 @@ internal sealed class QueueModel(ShareRules rules)
                     offset
                 );
                 Require(deliveries <= rules.DeliveryLimit, "a stored count passes the limit", offset);
-                job.StoredDeliveries = deliveries;
+                Require(
+                    !job.IsStoredAsFinished || ++job.Returns <= log.Letters.Count(letter => letter == offset),
+                    "a letter brings its record back twice",
+                    offset
+                );
+                (job.StoredDeliveries, job.IsStoredAsFinished) = (deliveries, false);
                 continue;
             }
 
@@ -161,6 +181,9 @@ internal sealed class QueueModel(ShareRules rules)
         public bool HasLetter { get; set; }
 
         public bool IsRedriven { get; set; }
+
+        /// <summary>How often the stored state has listed it again after it was finished.</summary>
+        public int Returns { get; set; }
 
         public bool IsRedriveAnswered { get; set; }
 

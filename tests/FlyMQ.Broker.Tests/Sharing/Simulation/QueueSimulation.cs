@@ -1,6 +1,7 @@
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
-using FlyMQ.Protocol.Messages.Coordinator;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.QueueModel;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
 
@@ -16,110 +17,136 @@ public enum Mistake
 }
 
 /// <summary>
-/// Real windows and a real shard, with messages that are lost, late and repeated. Former leaders go on until they are
-/// fenced, coordinators lose power, and the time of day jumps. The same seed gives the same history.
+/// Real leaders' decisions and a real shard. Former leaders go on until they are fenced, coordinators lose power, the time
+/// of day jumps, and operators reset and redrive. The same seed gives the same history.
 /// </summary>
 internal sealed class QueueSimulation
 {
-    private readonly Random _random;
-    private readonly Mistake _mistake;
-    private readonly ShareRules _rules;
-    private readonly QueueModel _model;
-    private readonly SimulatedCoordinator _coordinator;
-    private readonly List<Action> _network = [];
-    private readonly List<Leader> _leaders = [new(epoch: 1)];
+    private readonly List<Leader> _leaders = [];
+    private readonly bool _hasResets;
     private long _nowMs,
         _unixMs = 1_000_000,
         _latestUnixMs;
-    private bool _hasFaults = true;
 
     public QueueSimulation(int seed, Mistake mistake)
     {
-        _random = new Random(seed);
-        _mistake = mistake;
-        _rules = new ShareRules
+        Random = new Random(seed);
+        Mistake = mistake;
+        Rules = new ShareRules
         {
             LockMs = 1000,
-            DeliveryLimit = _random.Next(2, 6),
-            MaxLocks = _random.Next(3, 30),
-            MaxWaiting = _random.Next(5, 60),
+            DeliveryLimit = Random.Next(2, 6),
+            MaxLocks = Random.Next(3, 30),
+            MaxWaiting = Random.Next(5, 60),
+            MaxWithoutMemory = Random.Next(1, 10),
             BackoffMs = OneIn(2) ? 200 : 0,
             MaxDelayMs = OneIn(2) ? 2000 : 0,
             TtlMs = OneIn(3) ? 6000 : 0,
             OrdersByKey = OneIn(2),
             DeadLetterTopic = OneIn(4) ? "" : "dlq.jobs",
         };
-        _model = new QueueModel(_rules);
-        _coordinator = new SimulatedCoordinator(_random) { MayFail = true };
+        _hasResets = OneIn(2);
+        Network = new SimulatedNetwork(Random);
+        Coordinator = new SimulatedCoordinator(Random);
+        Reset(offset: -1);
+        Commit();
+        Coordinator.MayFail = true;
+        _leaders.Add(new Leader(new SimulatedShare(this, epoch: 1)));
     }
+
+    public Random Random { get; }
+
+    public Mistake Mistake { get; }
+
+    public ShareRules Rules { get; }
 
     public ShareCounters Counters { get; } = new();
 
-    private ShareTime Now => new(_nowMs, _unixMs);
+    public SimulatedLog Log { get; } = new();
+
+    public SimulatedNetwork Network { get; }
+
+    public SimulatedCoordinator Coordinator { get; }
+
+    /// <summary>One for each state epoch.</summary>
+    public Dictionary<long, QueueModel> Models { get; } = [];
+
+    /// <summary>The outcomes of the redrives that were answered.</summary>
+    public HashSet<RedriveOutcome> Outcomes { get; } = [];
+
+    public ShareTime Now => new(_nowMs, _unixMs);
+
+    private QueueModel CommittedModel => Models[Coordinator.Committed!.Head!.StateEpoch];
 
     /// <exception cref="InvalidDataException">An invariant is broken.</exception>
     public void Run()
     {
-        for (var step = 0; step < 1200; step++)
+        for (var step = 0; step < 1500; step++)
         {
-            if (OneIn(25))
+            if (OneIn(30))
             {
-                _model.Append(_random, _unixMs);
+                Log.Append(Random, _unixMs);
             }
 
             Disturb();
             Step();
         }
 
-        _hasFaults = _coordinator.MayFail = false;
-        _leaders.RemoveRange(0, _leaders.Count - 1);
+        Network.HasFaults = Coordinator.MayFail = false;
+        _leaders[..^1].ForEach(Depose);
+        Commit();
         for (var step = 0; step < 100_000 && !IsDrained(); step++)
         {
             Step();
         }
 
         Commit();
-        _model.RequireFinished();
-        Require(IsDrained(), "the queue never drains", _model.EndOffset);
-        Require(_coordinator.IsLoadable(), "a load gives another state", 0);
+        CommittedModel.RequireFinished();
+        Require(IsDrained(), "the queue never drains", Log.EndOffset);
+        Require(Coordinator.IsLoadable(), "a load gives another state", 0);
     }
 
     private bool IsDrained() =>
-        _network.Count == 0
-        && _leaders[0].Window is { Bytes: 0, Changes.WantsStore: false }
-        && _coordinator.Committed?.Head?.LoadEpoch == _leaders[0].LoadEpoch
-        && _coordinator.Committed.ProgressAt(0)?.LagIn(_model.StartOffset, _model.EndOffset) == 0;
+        Network.IsIdle
+        && _leaders[0].Share is { Led.Window: { Bytes: 0, Changes.WantsStore: false }, Loaded: { } loaded }
+        && Coordinator.Committed is { Head: { } head } position
+        && (head.StateEpoch, head.LoadEpoch) == (loaded.StateEpoch, loaded.LoadEpoch)
+        && position.ProgressAt(0)?.LagIn(Log.StartOffset, Log.EndOffset) == 0;
 
-    private bool OneIn(int cases) => _random.Next(cases) == 0;
+    private bool OneIn(int cases) => Random.Next(cases) == 0;
 
     private void Disturb()
     {
-        switch (_random.Next(400))
+        switch (Random.Next(500))
         {
             case < 3:
-                _leaders.Add(new Leader(_leaders[^1].Epoch + 1));
-                _leaders.RemoveAll(leader => leader != _leaders[^1] && OneIn(3));
+                _leaders.Add(new Leader(new SimulatedShare(this, _leaders[^1].Share.Epoch + 1)));
+                _leaders[..^1].FindAll(_ => OneIn(3)).ForEach(Depose);
                 break;
             case < 6:
-                Require(_coordinator.IsLoadable(), "a load gives another state", 0);
-                _coordinator.CutPower();
-                _model.Stored(_coordinator.Committed, _latestUnixMs);
+                Require(Coordinator.IsLoadable(), "a load gives another state", 0);
+                Coordinator.CutPower();
+                CommittedModel.Stored(Coordinator.Committed, _latestUnixMs);
                 break;
             case < 8:
                 Commit();
-                _coordinator.Compact();
+                Coordinator.Compact();
                 break;
             case < 10:
-                _unixMs += _random.Next(-1500, 1500);
+                _unixMs += Random.Next(-1500, 1500);
                 break;
             case < 11 when OneIn(2):
-                _model.StartOffset = _random.NextInt64(_model.StartOffset, _model.EndOffset + 1);
+                Log.StartOffset = Random.NextInt64(Log.StartOffset, Log.EndOffset + 1);
                 break;
-            case < 14:
-                Redrive(_leaders[^1]);
+            case < 19:
+                Redrive(Wake(_leaders[^1]));
                 break;
-            case < 18:
-                _leaders[^1].Window?.LacksMemory = OneIn(2);
+            case < 23:
+                _leaders[^1].LacksMemory = OneIn(2);
+                break;
+            case < 24 when _hasResets:
+                Commit();
+                Reset(Random.NextInt64(-1, Log.EndOffset + 1));
                 break;
             default:
                 break;
@@ -128,327 +155,235 @@ internal sealed class QueueSimulation
 
     private void Step()
     {
-        var passedMs = _random.Next(25);
+        var passedMs = Random.Next(25);
         (_nowMs, _unixMs) = (_nowMs + passedMs, _unixMs + passedMs);
         _latestUnixMs = Math.Max(_latestUnixMs, _unixMs);
-        var leader = OneIn(3) ? _leaders[_random.Next(_leaders.Count)] : _leaders[^1];
-        leader.Window?.SkipDeleted(_model.StartOffset);
-        leader.Window?.Tick(Now);
-        Call(leader);
-        switch (_random.Next(10))
+        Network.PassTo(_nowMs);
+        _leaders[..^1].FindAll(former => former.Share.Led.Ending == ErrorCode.NotLeaderOrFollower).ForEach(Depose);
+        var leader = OneIn(3) ? _leaders[Random.Next(_leaders.Count)] : _leaders[^1];
+        var share = Wake(leader);
+        switch (Random.Next(11))
         {
-            case < 4 when _network.Count > 0:
-                var index = OneIn(4) ? _random.Next(_network.Count) : _network.Count - 1;
-                var message = _network[index];
-                _network.RemoveAt(index);
-                message();
+            case < 6:
+                Network.DeliverOne();
                 break;
-            case 4 or 5:
+            case 6 or 7:
                 Commit();
                 break;
-            case 6 when leader.Window is { } window && window.Changes.StoredVersion >= leader.UsableVersion:
-                Fetch(leader, window, holder: _random.Next(3));
-                break;
-            case 7 or 8 when leader.Window is { } window:
-                Acknowledge(leader, window, holder: _random.Next(3));
-                break;
-            case 9 when leader.Window is { HasDying: true } window && !leader.IsBurying:
-                Bury(leader, window);
+            case 8:
+                Fetch(leader, holder: Random.Next(3));
                 break;
             default:
+                Acknowledge(share, holder: Random.Next(3));
                 break;
         }
+
+        share.AfterChange();
+    }
+
+    /// <summary>Lets a leader notice its surroundings and the time. It replaces a share that has ended.</summary>
+    private SimulatedShare Wake(Leader leader)
+    {
+        if (leader.Share.Led is { Ending: not null })
+        {
+            leader.Share = new SimulatedShare(this, leader.Share.Epoch);
+        }
+
+        var led = leader.Share.Led;
+        led.Follow(Log.StartOffset, leader.LacksMemory);
+        if (led.MsUntilTick(Now) <= 0)
+        {
+            led.Tick(Now, isAwaited: OneIn(2));
+            led.Follow(Log.StartOffset, leader.LacksMemory);
+        }
+
+        return leader.Share;
+    }
+
+    private void Depose(Leader leader)
+    {
+        leader.Share.Led.End(ErrorCode.None);
+        _leaders.Remove(leader);
     }
 
     private void Commit()
     {
-        _coordinator.Commit();
-        _model.Stored(_coordinator.Committed, _latestUnixMs);
+        Coordinator.Commit();
+        CommittedModel.Stored(Coordinator.Committed, _latestUnixMs);
     }
 
-    private void Send(Action message)
+    private void Reset(long offset)
     {
-        for (
-            var copies =
-                !_hasFaults ? 1
-                : OneIn(20) ? 0
-                : OneIn(20) ? 2
-                : 1;
-            copies > 0;
-            copies--
-        )
-        {
-            _network.Add(message);
-        }
-    }
-
-    /// <summary>Begins a load or a store, or gives up one that takes too long.</summary>
-    private void Call(Leader leader)
-    {
-        if (leader.Call is not null && _nowMs < leader.CallEndsMs)
-        {
-            return;
-        }
-
-        if (leader.Call is not null)
-        {
-            leader.Call = null;
-            leader.Window?.Changes.EndStore(isCommitted: false);
-        }
-
-        // A leader asks from time to time whether it has been fenced.
-        if (OneIn(200))
-        {
-            leader.Window?.Changes.RequestStore();
-        }
-
-        if (leader.Window is null or { Changes.WantsStore: true })
-        {
-            (leader.Call, leader.CallEndsMs) = (new object(), _nowMs + 500);
-            (leader.Window is null ? Load : (Action<Leader, object>)Store)(leader, leader.Call);
-        }
-    }
-
-    private void Answer(Leader leader, object call, Action answer) =>
-        Send(() =>
-        {
-            if (leader.Call == call)
+        List<QueueModel> earlier = [.. Models.Values];
+        Coordinator.Decide(
+            (shares, effects) =>
             {
-                leader.Call = null;
-                answer();
+                var error = shares.Reset(Group, [(Partition, offset)], "/host", effects, Coordinator.Context);
+                var head = effects.Records.OfType<ShareHeadRecord>().Single().Value!;
+                Models.Add(head.StateEpoch, new QueueModel(Rules, Log, firstOffset: offset));
+                return error;
+            },
+            _ =>
+            {
+                // The members come back with new sessions.
+                earlier.ForEach(model => model.IsReplaced = true);
+                _leaders.ForEach(leader => leader.Sessions.Clear());
             }
-        });
-
-    private void Load(Leader leader, object call) =>
-        Send(() =>
-            _coordinator.Decide(
-                (shares, effects) => shares.Load(Group, Partition, leader.Epoch, effects, _coordinator.Context),
-                loaded => Answer(leader, call, () =>
-                    {
-                        if (loaded.Head is { } head)
-                        {
-                            leader.Window = new ShareWindow(
-                                new ShareState(head, loaded.Pages!),
-                                0,
-                                _model.EndOffset,
-                                _rules,
-                                Counters
-                            );
-                            (leader.UsableVersion, leader.LoadEpoch) = (leader.Window.Changes.Version, head.LoadEpoch);
-                        }
-                    })
-            )
-        );
-
-    private void Store(Leader leader, object call)
-    {
-        var window = leader.Window!;
-        var (head, pages) = window.Changes.BeginStore(window.NextOffset);
-        Send(() =>
-            _coordinator.Decide(
-                (shares, effects) =>
-                    shares.Store(
-                        Group,
-                        Partition,
-                        _mistake == Mistake.StoreWithoutFencing ? Unfenced(head) : head,
-                        pages,
-                        effects
-                    ),
-                error => Answer(leader, call, () =>
-                    {
-                        if (error != ErrorCode.None)
-                        {
-                            leader.Forget();
-                            return;
-                        }
-
-                        window.Changes.EndStore(isCommitted: true);
-                        leader.GiveAnswers();
-                    })
-            )
         );
     }
 
-    private ShareHeadValue Unfenced(ShareHeadValue head)
+    private void Fetch(Leader leader, int holder)
     {
-        var stored = _coordinator.Position!.Head!;
-        return new ShareHeadValue
+        var (share, led) = (leader.Share, leader.Share.Led);
+        led.NoteUse();
+        if (leader.Sessions.Add(holder))
         {
-            StateEpoch = stored.StateEpoch,
-            LeaderEpoch = stored.LeaderEpoch,
-            LoadEpoch = stored.LoadEpoch,
-            Sequence = stored.Sequence + 1,
-            NextOffset = head.NextOffset,
-        };
-    }
-
-    private void Fetch(Leader leader, ShareWindow window, int holder)
-    {
-        var waiting = window.Totals.Records - window.Totals.Acquired;
-        if (window.OffsetToInspect is var unread && unread < _model.EndOffset)
-        {
-            var until = _model.Read(unread, _random.Next(1, 4))[^1].Last + 1;
-            window.Inspect(unread, until, _model.FactsOf(unread, until), Now);
-            Require(
-                window.Totals.Records - window.Totals.Acquired <= Math.Max(waiting, _rules.MaxWaiting),
-                "a window reads too far",
-                unread
-            );
+            led.Confirm();
         }
 
-        if (window.OffsetToAcquire() is var from && from >= _model.EndOffset)
-        {
-            return;
-        }
-
+        var demand = new ShareDemand(holder, Random.Next(1, 12), OneIn(2));
         List<AcquiredRun> runs = [];
-        window.Acquire(
-            from,
-            _model.Read(from, _random.Next(1, 4)),
-            new ShareDemand(holder, _random.Next(1, 12), OneIn(2)),
-            Now,
-            runs
-        );
-        Require(window.Totals.Acquired <= _rules.MaxLocks, "a window has too many locks", from);
-        if (_hasFaults && OneIn(15))
+        var (from, goesOn) = (0L, true);
+        for (var steps = 0; steps < 3 && goesOn && demand.Left > 0; steps++)
         {
-            window.Unacquire(holder, runs);
+            if (led.NextStep(from, Log.EndOffset, Log.EndOffset) is not { } step)
+            {
+                break;
+            }
+
+            var (window, batches) = (led.Usable!, Log.Read(step.Offset, Random.Next(1, 4)));
+            var (before, until) = (window.Totals, batches[^1].Last + 1);
+            if (step.IsInspection)
+            {
+                window.Inspect(step.Offset, until, Log.FactsOf(step.Offset, until), Now);
+            }
+            else
+            {
+                goesOn = window.Acquire(step.Offset, batches, demand, Now, runs);
+            }
+
+            RequireBounds(window, before, step);
+            from = runs is [.., var last] ? Log.Read(last.Last, batches: 1)[0].Last + 1 : 0;
+        }
+
+        if (Network.HasFaults && OneIn(15))
+        {
+            led.Window?.Unacquire(holder, runs);
             return;
         }
 
+        Deliver(share, holder, runs);
+    }
+
+    private void RequireBounds(ShareWindow window, WindowTotals before, ShareStep step)
+    {
+        var after = window.Totals;
+        Require(after.Acquired <= Rules.MaxLocks, "a window has too many locks", step.Offset);
+        Require(
+            after.Records - after.Acquired <= Math.Max(before.Records - before.Acquired, Rules.MaxWaiting)
+                && (!window.LacksMemory || after.Records <= Math.Max(before.Records, Rules.MaxWithoutMemory)),
+            "a window reads too far",
+            step.Offset
+        );
+    }
+
+    private void Deliver(SimulatedShare share, int holder, List<AcquiredRun> runs)
+    {
         foreach (var run in runs)
         {
             Require(
-                run.Deliveries < _rules.DeliveryLimit || (runs.Count, run.First) == (1, run.Last),
+                run.Deliveries < Rules.DeliveryLimit || (runs.Count, run.First) == (1, run.Last),
                 "a last delivery has company",
                 run.First
             );
             for (var offset = run.First; offset <= run.Last; offset++)
             {
                 Require(
-                    !leader.Locks.TryGetValue(offset, out var held) || held.EndsMs <= _nowMs,
+                    !share.Locks.TryGetValue(offset, out var held) || held.EndsMs <= _nowMs,
                     "a record has two holders",
                     offset
                 );
-                leader.Locks[offset] = (holder, _nowMs + _rules.LockMs, run.Deliveries);
-                _model.Delivered(offset, run.Deliveries, leader.Epoch, _unixMs, _latestUnixMs);
+                share.Locks[offset] = (holder, _nowMs + Rules.LockMs, run.Deliveries);
+                share.Model.Delivered(offset, run.Deliveries, share.Epoch, _unixMs, _latestUnixMs);
             }
         }
     }
 
-    private void Acknowledge(Leader leader, ShareWindow window, int holder)
+    private void Acknowledge(SimulatedShare share, int holder)
     {
-        var own = leader.Locks.Where(held => held.Value.Holder == holder).ToList();
-        if (_hasFaults && OneIn(25))
+        var own = share.Locks.Where(held => held.Value.Holder == holder).ToList();
+        if (Network.HasFaults && OneIn(25))
         {
-            window.ReleaseAll(holder);
-            own.ForEach(held => leader.Locks.Remove(held.Key));
+            share.Led.Window?.ReleaseAll(holder);
+            own.ForEach(held => share.Locks.Remove(held.Key));
             return;
         }
 
         foreach (var (offset, (_, endsMs, deliveries)) in own.Where(_ => !OneIn(4)))
         {
-            var (job, type) = (_model.Jobs[offset], (AcknowledgeType)(OneIn(2) ? 1 : _random.Next(1, 5)));
-            Acknowledgement[] verdict = [new(offset, offset, [(sbyte)type])];
-            Require(
-                window.Acknowledge(holder + 1, verdict, Now) == ErrorCode.InvalidRecordState,
-                "a stranger acknowledges a record",
-                offset
-            );
-            var isTaken = window.Acknowledge(holder, verdict, Now) == ErrorCode.None;
+            var (job, type) = (share.Model.JobAt(offset), (AcknowledgeType)(OneIn(2) ? 1 : Random.Next(1, 5)));
+            var (isLate, backoffMs) = (share.Model.IsReplaced, Rules.BackoffMs << (deliveries - 1));
+            var backoff = (share.Epoch, backoffMs == 0 ? 0 : _unixMs + backoffMs);
+            void Answered()
+            {
+                Require(!isLate || type == AcknowledgeType.Renew, "a reset is overwritten", offset);
+                job.Backoff = type == AcknowledgeType.Release ? backoff : job.Backoff;
+                if (type is AcknowledgeType.Accept or AcknowledgeType.Reject)
+                {
+                    job.SettledInEpoch = Math.Min(job.SettledInEpoch, share.Epoch);
+                }
+            }
+
+            ErrorCode Send(int by) =>
+                share.Commit(window => window.Acknowledge(by, [new(offset, offset, [(sbyte)type])], Now), Answered);
+
+            Require(Send(holder + 1) == ErrorCode.InvalidRecordState, "a stranger acknowledges a record", offset);
+            var isTaken = Send(holder) == ErrorCode.None;
             Require(isTaken == endsMs > _nowMs, "a lock ends at the wrong time", offset);
-            leader.Locks.Remove(offset);
+            job.IsAccepted |= isTaken && type == AcknowledgeType.Accept;
+            job.IsRejected |= isTaken && type == AcknowledgeType.Reject;
+            share.Locks.Remove(offset);
             if (isTaken && type == AcknowledgeType.Renew)
             {
-                leader.Locks[offset] = (holder, _nowMs + _rules.LockMs, deliveries);
+                share.Locks[offset] = (holder, _nowMs + Rules.LockMs, deliveries);
             }
-            else if (isTaken)
+        }
+    }
+
+    /// <summary>An operator redrives the letters since some time, whatever earlier redrives have done.</summary>
+    private void Redrive(SimulatedShare share)
+    {
+        if (share.Led.OutcomeOfLoad() != ErrorCode.None)
+        {
+            return;
+        }
+
+        var start = OneIn(2) ? 0 : Random.Next(Log.Letters.Count + 1);
+        List<(long Letter, long Record)> letters = [.. Log.Letters.Select((o, i) => ((long)i, o)).Skip(start)];
+        RedriveOutcome[] outcomes = [];
+        share.Commit(
+            window =>
             {
-                job.IsAccepted |= type == AcknowledgeType.Accept;
-                job.IsRejected |= type == AcknowledgeType.Reject;
-                var backoff = (
-                    leader.Epoch,
-                    _rules.BackoffMs == 0 ? 0 : _unixMs + (_rules.BackoffMs << (deliveries - 1))
-                );
-                Action answered =
-                    type == AcknowledgeType.Release
-                        ? () => job.Backoff = backoff
-                        : () => job.SettledInEpoch = Math.Min(job.SettledInEpoch, leader.Epoch);
-                leader.Answers.Add((_mistake == Mistake.AnswerBeforeCommit ? 0 : window.Changes.Version, answered));
-            }
-        }
-
-        leader.GiveAnswers();
-    }
-
-    private void Bury(Leader leader, ShareWindow window)
-    {
-        var dying = window.Dying(max: 3);
-        if (_mistake == Mistake.FinishedBeforeLetter)
-        {
-            window.Bury(dying);
-        }
-
-        leader.IsBurying = true;
-        _network.Add(() =>
-        {
-            leader.IsBurying = false;
-            if (!_hasFaults || !OneIn(3))
+                outcomes = window.Redrive(new LetterList(default, start, Log.Letters.Count, letters));
+                share.Model.Redriven(letters.Zip(outcomes), isAnswered: false);
+                return ErrorCode.None;
+            },
+            answered: () =>
             {
-                dying.ForEach(dead => _model.Jobs[dead.Offset].HasLetter = true);
-                window.Bury(_mistake == Mistake.FinishedBeforeLetter ? [] : dying);
+                share.Model.Redriven(letters.Zip(outcomes), isAnswered: true);
+                Outcomes.UnionWith(outcomes);
             }
-        });
+        );
+        share.AfterChange();
     }
 
-    private void Redrive(Leader leader)
+    private sealed class Leader(SimulatedShare share)
     {
-        var job = _model.Jobs.Values.FirstOrDefault(job => job is { HasLetter: true, IsRedriven: false });
-        if (
-            job is not null
-            && leader.Window is { } window
-            && window.Redrive([job.Facts.Offset], _model.StartOffset) is [RedriveOutcome.Redriven]
-        )
-        {
-            job.IsRedriven = true;
-            leader.Answers.Add((window.Changes.Version, () => job.IsRedriveAnswered = true));
-        }
-    }
+        public SimulatedShare Share { get; set; } = share;
 
-    private sealed class Leader(int epoch)
-    {
-        public int Epoch => epoch;
+        /// <summary>The holders whose sessions have fetched.</summary>
+        public HashSet<int> Sessions { get; } = [];
 
-        public ShareWindow? Window { get; set; }
-
-        public int LoadEpoch { get; set; }
-
-        public long UsableVersion { get; set; }
-
-        /// <summary>Stands for the load or store that is under way.</summary>
-        public object? Call { get; set; }
-
-        public long CallEndsMs { get; set; }
-
-        public bool IsBurying { get; set; }
-
-        /// <summary>What members believe they hold.</summary>
-        public Dictionary<long, (int Holder, long EndsMs, int Deliveries)> Locks { get; } = [];
-
-        public List<(long Version, Action Give)> Answers { get; } = [];
-
-        public void GiveAnswers()
-        {
-            var stored = Window!.Changes.StoredVersion;
-            Answers.FindAll(answer => answer.Version <= stored).ForEach(answer => answer.Give());
-            Answers.RemoveAll(answer => answer.Version <= stored);
-        }
-
-        public void Forget()
-        {
-            Window = null;
-            Locks.Clear();
-            Answers.Clear();
-        }
+        public bool LacksMemory { get; set; }
     }
 }

@@ -9,6 +9,7 @@ public sealed class QueueSimulationTests
     public void Records_are_neither_lost_nor_repeated_nor_early()
     {
         HashSet<ShareEvent> seen = [];
+        HashSet<RedriveOutcome> outcomes = [];
         foreach (var seed in Enumerable.Range(0, TestSize.Of(40, 5000)))
         {
             var simulation = new QueueSimulation(seed, Mistake.None);
@@ -16,9 +17,11 @@ public sealed class QueueSimulationTests
 
             Assert.True(failure is null, $"seed {seed}: {failure}");
             seen.UnionWith(Enum.GetValues<ShareEvent>().Where(counted => simulation.Counters[counted] > 0));
+            outcomes.UnionWith(simulation.Outcomes);
         }
 
         Assert.Equal([ShareEvent.UnreadableDelay], Enum.GetValues<ShareEvent>().Except(seen));
+        Assert.Empty(Enum.GetValues<RedriveOutcome>().Except(outcomes));
     }
 
     [Theory]

@@ -1,7 +1,6 @@
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Tests.Sharing.Simulation;
@@ -28,17 +27,6 @@ internal sealed class SimulatedCoordinator : ITopicLookup
         _random = random;
         _shard = NewShard();
         _durable = NewShard();
-        var join = new ShareGroupHeartbeatRequest
-        {
-            GroupId = Group,
-            MemberId = "m",
-            SubscribedTopicNames = ["jobs"],
-        };
-        Decide(
-            (shares, effects) => shares.Heartbeat(new ShareHeartbeat(join, "client", "/host"), effects, Context),
-            _ => { }
-        );
-        Commit();
     }
 
     public ShardContext Context => new(0, 0, this, int.MaxValue);

@@ -48,6 +48,25 @@ internal static class ShareSamples
         ]
     );
 
+    private static readonly ShareState Redriven = new(
+        new ShareHeadValue
+        {
+            NextOffsetEpoch = 5,
+            Redrives = 2,
+            UsedLetters =
+            [
+                new()
+                {
+                    TopicId = B,
+                    Partition = 1,
+                    Start = 2,
+                    End = 9,
+                },
+            ],
+        },
+        [new SharePageValue { Runs = [new() { Count = 1, Redrive = 2 }] }]
+    );
+
     private static readonly GroupPosition Position = new(
         "workers",
         GroupState.Stable,
@@ -79,7 +98,14 @@ internal static class ShareSamples
             Sample(NodeApi.WriteDeadLetters, Answer, new WrittenLetters(ErrorCode.NotEnoughReplicas)),
             Sample(NodeApi.LogBounds, Request, new AskLogBounds([Partition])),
             Sample(NodeApi.LogBounds, Answer, new LogBounds([(Partition, 10, 600)])),
-            Sample(NodeApi.RedriveShare, Request, new RedriveShare(Key, [10, 520])),
+            Sample(
+                NodeApi.RedriveShare,
+                Request,
+                new RedriveShare(Key, new LetterList(new(B, 1), 2, 9, [(3, 10), (8, 520)]))
+            ),
+            Sample(NodeApi.OpenShare, Request, new OpenShare(Key)),
+            Sample(NodeApi.OpenShare, Answer, new OpenedShare(IsOpen: true)),
+            Sample(NodeApi.StoreShare, $"{Request}-redrive", new StoreShare(Key, Redriven)),
             Sample(
                 NodeApi.RedriveShare,
                 Answer,
