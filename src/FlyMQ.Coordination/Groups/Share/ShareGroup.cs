@@ -33,6 +33,9 @@ internal sealed class ShareGroup(
         _recordBytes,
         _reportedAtUnixMs;
 
+    /// <summary>When a position was last stored, or loaded from the log. Alerts take it for the last commit.</summary>
+    private long? _storedAtUnixMs;
+
     public IReadOnlyDictionary<string, ShareMember> Members => _members;
 
     public SharePositions Positions { get; } = new();
@@ -106,6 +109,7 @@ internal sealed class ShareGroup(
                 break;
             default:
                 Positions.Put(record);
+                _storedAtUnixMs = context.UnixMs;
                 _reportedAtUnixMs = context.UnixMs;
                 if (
                     record is SharePageRecord { Value: { } page }
@@ -175,6 +179,7 @@ internal sealed class ShareGroup(
         {
             Committed = offsets,
             Oldest = oldest,
+            LastCommitMs = offsets.Count > 0 ? _storedAtUnixMs : null,
         };
     }
 
