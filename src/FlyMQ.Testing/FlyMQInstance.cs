@@ -67,7 +67,8 @@ public abstract class FlyMQInstance : IAsyncDisposable
 
     /// <summary>
     /// Waits until a group has committed its offsets past all records that a topic holds now. Markers and records of
-    /// aborted or open transactions do not count, nor do records that were deleted before the group read them.
+    /// aborted or open transactions do not count, nor do records that were deleted before the group read them. A
+    /// share group has to finish each record: accept it, or give it up and have its dead letter written.
     /// </summary>
     /// <exception cref="TimeoutException">The message names the first record that is not consumed.</exception>
     /// <exception cref="InvalidOperationException">There is no such topic, or no node runs.</exception>
