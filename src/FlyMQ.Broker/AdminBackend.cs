@@ -9,6 +9,8 @@ using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -114,13 +116,36 @@ internal sealed class AdminBackend(
     }
 
     /// <summary>What this node has seen of a group as its coordinator. Null if it is not that, or there is no such group.</summary>
-    public async Task<GroupActivity?> ActivityAsync(string group, CancellationToken cancellation)
+    public Task<GroupActivity?> ActivityAsync(string group, CancellationToken cancellation) =>
+        ReadAsync(group, (shard, now) => shard.ActivityOf(group, now), cancellation);
+
+    /// <summary>A share group's positions. Null if this node is not its coordinator, or there is no such group.</summary>
+    public Task<List<QueuePlace>?> QueuePlacesAsync(string group, CancellationToken cancellation) =>
+        ReadAsync(
+            group,
+            (shard, _) =>
+                shard.Shares.Find(group) is { } found ? QueueReadings.PlacesOf(found, parts.Metadata.Image) : null,
+            cancellation
+        );
+
+    /// <summary>A share group's stored records. Null as for <see cref="QueuePlacesAsync"/>.</summary>
+    public async Task<QueueReport?> StoredQueueAsync(
+        string group,
+        QueueQuestion question,
+        CancellationToken cancellation
+    )
     {
-        var asker = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, new IPEndPoint(IPAddress.Loopback, 0));
-        var request = new RequestContext(asker, Version: 0, ClientId: null, cancellation);
-        return await groups
-            .ReadAsync<GroupActivity?>(group, (shard, now) => shard.ActivityOf(group, now), static _ => null, request)
-            .ConfigureAwait(false);
+        var stored = await ReadAsync(
+                group,
+                (shard, _) =>
+                    shard.Shares.Find(group) is { } found
+                        ? QueueReadings.StatesOf(found, question, parts.Metadata.Image)
+                        : null,
+                cancellation
+            )
+            // The shard is not to wait for the counting.
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return stored is null ? null : QueueReadings.OfStored(stored, question, parts.Time.GetUtcNow());
     }
 
     /// <summary>What this node has seen of a group in its partitions of some topics.</summary>
@@ -144,6 +169,18 @@ internal sealed class AdminBackend(
     {
         var reader = new SequenceReader<byte>(frame);
         return reader.TryReadBigEndian(out int size) && reader.Remaining == size;
+    }
+
+    private async Task<T?> ReadAsync<T>(
+        string group,
+        Func<GroupShard, ShardContext, T?> read,
+        CancellationToken cancellation
+    )
+        where T : class
+    {
+        var asker = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, new IPEndPoint(IPAddress.Loopback, 0));
+        var request = new RequestContext(asker, Version: 0, ClientId: null, cancellation);
+        return await groups.ReadAsync(group, read, static _ => null, request).ConfigureAwait(false);
     }
 
     private RequestContext ContextOf(ClientInfo caller, string? route) =>

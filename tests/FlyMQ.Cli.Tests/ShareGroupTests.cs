@@ -27,21 +27,20 @@ public sealed class ShareGroupTests(SharedBroker broker)
         await UntilAsync(async () => await OffsetAsync() == "mails,0,3,4,1");
 
         Assert.Equal("mailers Stable share 1 1 mails", (await broker.RunAsync("groups list --topic mails")).Rows[1]);
-        Assert.Contains(
-            "m mailer 127.0.0.1 mails:0",
-            (await broker.RunAsync($"groups describe {Group}")).Rows.Select(row =>
-                row.Replace(" - ", " ", StringComparison.Ordinal)
-            )
-        );
-        Assert.Contains(
-            "This is a share group.",
-            (await broker.TryAsync($"groups why {Group}")).Output,
-            StringComparison.Ordinal
+        Assert.Contains((await broker.RunAsync($"groups describe {Group}")).Rows, row =>
+            row.StartsWith("m - mailer 127.0.0.1 mails:0 1 ", StringComparison.Ordinal)
         );
         using var http = new HttpClient();
+        var metrics = await http.GetStringAsync(await broker.MetricsUrlAsync());
         Assert.Contains(
             "flymq_share_records{group=\"mailers\",state=\"acquired\"} 1",
-            await http.GetStringAsync(await broker.MetricsUrlAsync()),
+            metrics,
+            StringComparison.Ordinal
+        );
+        // The alerts for lag fire only for groups that have this series.
+        Assert.Contains(
+            "flymq_consumer_group_last_commit_age_seconds{group=\"mailers\"}",
+            metrics,
             StringComparison.Ordinal
         );
 

@@ -19,8 +19,8 @@ internal sealed record GroupFacts(
     /// <summary>True if the broker assigns its partitions and sets its timeouts (KIP-848).</summary>
     public bool IsConsumerGroup { get; init; }
 
-    /// <summary>True if its members share partitions and commit nothing (KIP-932), so that no rule applies.</summary>
-    public bool IsShareGroup { get; init; }
+    /// <summary>The records of a share group (KIP-932); null for any other group.</summary>
+    public QueueFacts? Queue { get; init; }
 
     /// <summary>True if the group has topics that the user may not describe.</summary>
     public bool HasHiddenTopics { get; init; }

@@ -33,6 +33,11 @@ internal static class LagDiagnosis
 
     public static GroupDiagnosis Of(GroupFacts facts)
     {
+        if (facts.Queue is { } queue)
+        {
+            return QueueDiagnosis.Of(facts, queue);
+        }
+
         List<PartitionFacts> open =
         [
             .. facts.Partitions.Where(p => p.IsBehind).OrderByDescending(p => p.Log.WaitSeconds),
@@ -66,16 +71,6 @@ internal static class LagDiagnosis
         var finding = LogCauses.NoCoordinator(shard);
         return new GroupDiagnosis(group, Late, finding.Summary, [finding], [], []);
     }
-
-    public static GroupDiagnosis OfShareGroup(string group) =>
-        new(
-            group,
-            Unclear,
-            "This is a share group. The causes of its lag are not examined: see the metric flymq_share_records.",
-            [],
-            [],
-            []
-        );
 
     private static (string Status, string Summary) WithoutCause(GroupFacts facts)
     {

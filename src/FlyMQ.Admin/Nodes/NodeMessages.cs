@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 
@@ -21,12 +22,20 @@ internal enum ReportKind
     GroupActivity = 20,
     GroupReading = 21,
     TopicTraffic = 22,
+    QueuePlaces = 23,
+    LedQueue = 24,
+    StoredQueue = 25,
 }
 
 /// <summary>Asks a node for figures that no Kafka request has. The asking node has checked its user's rights.</summary>
 /// <param name="Topics">The topics of <see cref="ReportKind.Topics"/>.</param>
 /// <param name="Group">One group, with its partitions; null for all groups.</param>
-internal sealed record ReportRequest(ReportKind Kind, IReadOnlyList<string>? Topics = null, string? Group = null);
+internal sealed record ReportRequest(
+    ReportKind Kind,
+    IReadOnlyList<string>? Topics = null,
+    string? Group = null,
+    QueueQuestion? Queue = null
+);
 
 /// <summary>A node's answer. Only the field that was asked for is set.</summary>
 internal sealed record NodeReport(
@@ -40,7 +49,9 @@ internal sealed record NodeReport(
     IReadOnlyList<SlowRequestInfo>? SlowRequests = null,
     TrailCheck? Trail = null,
     GroupActivity? Activity = null,
-    GroupReading? Reading = null
+    GroupReading? Reading = null,
+    IReadOnlyList<QueuePlace>? Places = null,
+    QueueReport? Queue = null
 );
 
 /// <param name="MinFreeBytes">With less free disk space the node refuses records.</param>

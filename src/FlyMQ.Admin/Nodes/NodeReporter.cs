@@ -2,6 +2,7 @@ using FlyMQ.Broker;
 using FlyMQ.Broker.Apis.Cluster;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Observability.Health;
@@ -33,6 +34,15 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
             ReportKind.GroupReading => new(
                 Node,
                 Reading: await backend.ReadingAsync(request.Group!, request.Topics!, aborted)
+            ),
+            ReportKind.QueuePlaces => new(Node, Places: await backend.QueuePlacesAsync(request.Group!, aborted)),
+            ReportKind.LedQueue => new(
+                Node,
+                Queue: QueueReadings.OfLed(backend.Broker.Sharing, request.Group!, request.Queue!)
+            ),
+            ReportKind.StoredQueue => new(
+                Node,
+                Queue: await backend.StoredQueueAsync(request.Group!, request.Queue!, aborted)
             ),
             _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
         };

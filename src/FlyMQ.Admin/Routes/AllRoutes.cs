@@ -24,6 +24,7 @@ internal static class AllRoutes
         SchemaChangeRoutes.Map(Area("Schemas"));
         SchemaSettingRoutes.Map(Area("Schemas"));
         GroupRoutes.Map(Area("Groups"));
+        QueueRoutes.Map(Area("Groups"));
         TransactionRoutes.Map(Area("Transactions"));
         UserRoutes.Map(Area("Users"));
         AclRoutes.Map(Area("Access rules"));

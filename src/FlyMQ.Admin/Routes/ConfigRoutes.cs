@@ -19,6 +19,13 @@ internal static class ConfigRoutes
             .Declare("A topic's configuration", RouteRight.Topic(AclOperation.DescribeConfigs), Paging.Parameters);
         api.MapPatch("/topics/{topic}/configs", ChangeAsync)
             .Declare("Changes a topic's configuration", RouteRight.Topic(AclOperation.AlterConfigs));
+        api.MapGet("/groups/{group}/configs", OfGroupAsync)
+            .Declare("A group's configuration", RouteRight.Group(AclOperation.DescribeConfigs), Paging.Parameters);
+        api.MapPatch("/groups/{group}/configs", ChangeGroupAsync)
+            .Declare(
+                "Changes a group's configuration, also before the group exists",
+                RouteRight.Group(AclOperation.AlterConfigs)
+            );
         api.MapGet("/nodes/{node}/configs", OfNodeAsync)
             .Declare("A node's configuration, in Kafka's names", describe, Paging.Parameters);
         api.MapPatch("/nodes/{node}/configs", ChangeNodeAsync).Declare("Changes dynamic keys of one node", alter);
@@ -29,6 +36,9 @@ internal static class ConfigRoutes
 
     internal static async Task<Page<ConfigInfo>> OfTopicAsync(AdminCall call) =>
         await DescribeAsync(call, ConfigResource.Topic((await call.TopicAsync()).Name), node: null);
+
+    internal static Task<Page<ConfigInfo>> OfGroupAsync(AdminCall call) =>
+        DescribeAsync(call, new ConfigResource(ConfigResourceType.Group, call.Name("group")), node: null);
 
     internal static Task<Page<ConfigInfo>> OfNodeAsync(AdminCall call)
     {
@@ -42,7 +52,33 @@ internal static class ConfigRoutes
     internal static async Task<ChangeResult> ChangeAsync(AdminCall call, ChangeConfigs body)
     {
         var topic = await call.TopicAsync();
-        return await AlterAsync(call, ConfigResource.Topic(topic.Name), body, node: null, $"The topic {topic.Name}");
+        var change = await AlterAsync(
+            call,
+            ConfigResource.Topic(topic.Name),
+            body,
+            node: null,
+            $"The topic {topic.Name}"
+        );
+        return change with { Summary = change.Summary + await DelayWarnings.OfTopicChangeAsync(call, topic, body) };
+    }
+
+    internal static async Task<ChangeResult> ChangeGroupAsync(AdminCall call, ChangeConfigs body)
+    {
+        var id = call.Name("group");
+        // Kafka's request accepts the deletion of any key, so a mistyped one would seem to be reset.
+        if (body.Configs.Keys.FirstOrDefault(name => GroupConfigs.Table.Find(name) is null) is { } unknown)
+        {
+            throw ApiException.Bad($"A group has no key {unknown}. Its keys are listed by: flymq-cli groups configs");
+        }
+
+        var change = await AlterAsync(
+            call,
+            new ConfigResource(ConfigResourceType.Group, id),
+            body,
+            node: null,
+            $"The group {id}"
+        );
+        return change with { Summary = change.Summary + await DelayWarnings.OfGroupChangeAsync(call, id, body) };
     }
 
     internal static Task<ChangeResult> ChangeNodeAsync(AdminCall call, ChangeConfigs body)
@@ -103,6 +139,7 @@ internal static class ConfigRoutes
     {
         bool IsSet(ConfigSource source) =>
             resource.Type == ConfigResourceType.Topic ? source == ConfigSource.Topic
+            : resource.Type == ConfigResourceType.Group ? source == ConfigSource.Group
             : node is null ? source == ConfigSource.DynamicDefaultBroker
             : source is ConfigSource.DynamicBroker or ConfigSource.StaticBroker;
         var described = await call.DescribeConfigsAsync(resource, node);
@@ -132,6 +169,7 @@ internal static class ConfigRoutes
         source switch
         {
             ConfigSource.Topic => "dynamic_topic_config",
+            ConfigSource.Group => "dynamic_group_config",
             ConfigSource.DynamicBroker => "dynamic_broker_config",
             ConfigSource.DynamicDefaultBroker => "dynamic_default_broker_config",
             ConfigSource.StaticBroker => "static_broker_config",

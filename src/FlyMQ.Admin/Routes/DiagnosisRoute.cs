@@ -38,7 +38,7 @@ internal static class DiagnosisRoute
             return WithoutCoordinator();
         }
 
-        return facts.IsShareGroup ? LagDiagnosis.OfShareGroup(id) : await LookCloserAsync(call, facts);
+        return await LookCloserAsync(call, facts);
 
         GroupDiagnosis WithoutCoordinator() =>
             LagDiagnosis.WithoutCoordinator(id, OfflineOf(call.Image, TopicNames.ConsumerOffsets, shard.Value));
@@ -108,8 +108,12 @@ internal static class DiagnosisRoute
         var activity = report?.Activity ?? throw ApiException.Of(ErrorCode.CoordinatorNotAvailable, $"The group {id}");
         var (members, readers) = MembersOf(group.Members, activity);
         var offsets = activity.Offsets.ToDictionary(o => (o.Topic, o.Partition), o => (OffsetActivity?)o);
+        var queue =
+            group.Type == DescribedGroup.Share ? await QueueRoutes.FactsAsync(call, id, coordinator, group) : null;
+        var places = queue?.Partitions.ToDictionary(p => (p.Topic, p.Partition)) ?? [];
         var topics = offsets
             .Keys.Concat(readers.Keys)
+            .Concat(places.Keys)
             .Select(p => p.Topic)
             .Distinct()
             .Order(StringComparer.Ordinal)
@@ -141,14 +145,23 @@ internal static class DiagnosisRoute
                         offsets.GetValueOrDefault(key),
                         readers.GetValueOrDefault(key),
                         fetches[key].MinBy(f => f.IdleSeconds)
-                    )),
+                    ))
+                    .Select(p =>
+                        queue is null
+                            ? p
+                            : QueueDiagnosis.AsOfConsumer(
+                                p,
+                                places.GetValueOrDefault(KeyOf(p)),
+                                queue.Rules.ReadsCommitted
+                            )
+                    ),
             ],
             [.. keys[false].Select(key => OfflineOf(call.Image, key.Topic, key.Partition))]
         )
         {
             IsConsumerGroup = group.Type == DescribedGroup.Consumer,
-            IsShareGroup = group.Type == DescribedGroup.Share,
-            HasHiddenTopics = topics.Contains(false),
+            Queue = queue,
+            HasHiddenTopics = topics.Contains(false) || queue is { HasHiddenTopics: true },
             ShowsQuotas = call.May(AclOperation.DescribeConfigs, Resource.Cluster),
             MissingNodes = missing,
         };

@@ -78,6 +78,7 @@ internal sealed class Acknowledgements(PartitionLookup lookup, LedShares shares)
             out var partition
         );
         var share = shares.Find(new ShareKey(session.Group, id));
+        session.Activity.NoteAnswers(batches, share);
         return error != ErrorCode.None ? ValueTask.FromResult(error)
             : !AreWellFormed(batches, mayRenew) ? ValueTask.FromResult(ErrorCode.InvalidRequest)
             : !partition!.View.IsLeader || shares.IsStopping ? ValueTask.FromResult(ErrorCode.NotLeaderOrFollower)

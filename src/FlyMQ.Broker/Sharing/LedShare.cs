@@ -66,6 +66,9 @@ internal sealed class LedShare : IPartitionWatcher
 
     public LeaderEpoch Epoch { get; }
 
+    /// <summary>The events that <see cref="ShareOutcomes"/> has yet to collect.</summary>
+    public ShareCounters Counters { get; } = new();
+
     public bool HasEnded => _hasEnded;
 
     /// <summary>Once it has ended: the error for fetches, or None if the next instance may succeed at once.</summary>
@@ -78,6 +81,9 @@ internal sealed class LedShare : IPartitionWatcher
 
     /// <summary>True once a line in the log has said that the partition cannot be read.</summary>
     public bool HasToldOfFailure { get; set; }
+
+    /// <summary>The reason why the last dead letters were not written; null if they were.</summary>
+    public string? LetterProblem { get; set; }
 
     public WindowTotals Totals
     {
@@ -110,7 +116,7 @@ internal sealed class LedShare : IPartitionWatcher
         // After an unclean election, other records may have the offsets that the last leader has read.
         var known = Partition.EndOfEpoch(Epoch, new LeaderEpoch(loaded.State!.Head.NextOffsetEpoch)).EndOffset;
         var endOffset = known >= Offset.Zero ? known : Partition.View.EndOffset;
-        var window = new ShareWindow(loaded.State, startOffset, endOffset.Value, Rules(), _parts.Counters);
+        var window = new ShareWindow(loaded.State, startOffset, endOffset.Value, Rules(), Counters);
         window.Tick(Now());
         lock (_gate)
         {

@@ -5,7 +5,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Broker.Sharing;
 
 /// <summary>The share groups that use this node's partitions now. Safe to use from any thread.</summary>
-internal sealed class LedShares(ShareParts parts, ShareJobs jobs)
+internal sealed class LedShares(ShareParts parts, ShareJobs jobs, ShareOutcomes outcomes)
 {
     /// <summary>About the memory of an empty window with its timer and jobs.</summary>
     private const int OwnBytes = 4096;
@@ -62,5 +62,6 @@ internal sealed class LedShares(ShareParts parts, ShareJobs jobs)
     {
         _shares.TryRemove(KeyValuePair.Create(share.Key, share));
         parts.Memory.Change(-OwnBytes, payer: "");
+        outcomes.CollectLast(share);
     }
 }

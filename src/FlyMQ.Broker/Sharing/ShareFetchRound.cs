@@ -272,6 +272,7 @@ internal sealed class ShareFetchRound(
         var consumed = partition.Share!.Partition.Traffic.ConsumedBy(services.LabelOf(session.Group));
         consumed.Fetched(runs.Sum(run => run.Last - run.First + 1), batches.Length);
         context.Latency.Add(consumed.Latency);
+        session.Activity.NoteDelivery(partition.Share.Now().NowMs);
     }
 
     private void GiveBackAll()

@@ -123,6 +123,7 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
                 .WriteAsync(letters, dying, rules, partition, share.Ending)
                 .ConfigureAwait(false);
             share.EndLetters(dying, written);
+            share.LetterProblem = problem;
             failures = problem is null ? 0 : failures + 1;
             if (failures == ToldAfterFailures)
             {

@@ -37,8 +37,6 @@ internal sealed record ShareParts
 
     public required ShareEvents Events { get; init; }
 
-    public ShareCounters Counters { get; } = new();
-
     /// <summary>Makes the hashes of keys unknown to clients.</summary>
     public ulong KeySeed { get; } = (ulong)Random.Shared.NextInt64();
 

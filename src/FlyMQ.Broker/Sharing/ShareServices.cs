@@ -33,7 +33,8 @@ internal sealed class ShareServices : IDisposable
         LabelOf = labelOf;
         _coordinators = new ShareCoordinators(parts, groups);
         _letters = new DeadLetterWriter(parts, tails);
-        Shares = new LedShares(parts, new ShareJobs(parts, _coordinators, _letters));
+        Outcomes = new ShareOutcomes(labelOf);
+        Shares = new LedShares(parts, new ShareJobs(parts, _coordinators, _letters), Outcomes);
         Sessions = new ShareSessions(Shares, parts.Options.MaxSessions, parts.Work.SessionPartitions);
         Acknowledgements = new Acknowledgements(fetching.Lookup, Shares);
         Leaders = new ShareLeaders(parts, Shares);
@@ -48,6 +49,8 @@ internal sealed class ShareServices : IDisposable
     public Func<string, string?> LabelOf { get; }
 
     public LedShares Shares { get; }
+
+    public ShareOutcomes Outcomes { get; }
 
     public ShareSessions Sessions { get; }
 

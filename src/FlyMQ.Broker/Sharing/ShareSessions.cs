@@ -90,6 +90,15 @@ internal sealed class ShareSessions(LedShares shares, int maxSessions, int maxPa
         }
     }
 
+    /// <summary>A group's sessions, by their numbers in windows.</summary>
+    public Dictionary<int, ShareSession> Of(string group)
+    {
+        lock (_gate)
+        {
+            return _sessions.Values.Where(session => session.Group == group).ToDictionary(session => session.Holder);
+        }
+    }
+
     /// <summary>Ends a session, and releases the records that it holds.</summary>
     public void Close(ShareSession session)
     {
@@ -169,6 +178,8 @@ internal sealed class ShareSession((string Group, string Member) names, int hold
     public string Group => names.Group;
 
     public int Holder => holder;
+
+    public WorkerActivity Activity { get; } = new();
 
     public int NextEpoch { get; private set; }
 

@@ -24,12 +24,15 @@ internal static class GroupCommands
     ];
 
     public static Command Create() =>
-        new("groups", "Consumer groups, their lag and their offsets.")
+        new("groups", "Consumer groups and share groups, their lag and their offsets.")
         {
             List(),
             Describe(),
             Lag(),
             WhyCommand.Create(),
+            QueueCommands.Records(),
+            GroupConfigCommands.Configs(),
+            GroupConfigCommands.Alter(),
             Reset(),
             RedriveCommand.Create(),
             Delete(),
@@ -65,34 +68,45 @@ internal static class GroupCommands
     }
 
     private static ApiCommand Describe() =>
-        new("describe", "Shows a group's members and offsets.", [Names.Group], async run =>
-        {
-            var detail = await run.Api.GetAsync<GroupDetail>(ApiPath.Of("groups", run.Get(Names.Group)));
-            var offsets = await run.Api.ListAsync<GroupOffset>(ApiPath.Of("groups", run.Get(Names.Group), "offsets"));
-            var (group, grid) = (detail.Group, OffsetGrid(offsets));
-            run.Show(
-                new Answer(
-                    Json.ObjectOf(
-                        ("group", Json.Of(group)),
-                        ("assignor", json => json.WriteStringValue(detail.Assignor)),
-                        ("members", Json.ArrayOf(detail.Members)),
-                        ("offsets", Json.ArrayOf(offsets))
-                    ),
-                    grid,
-                    new Report()
-                        .Facts(
-                            ("Group", group.Id),
-                            ("State", group.State),
-                            ("Type", group.Type),
-                            ("Assignor", detail.Assignor),
-                            ("Coordinator", group.Coordinator),
-                            ("Lag", RecordsOf(group.Lag))
-                        )
-                        .TableIfAny(MemberGrid(detail))
-                        .TableIfAny(grid)
-                )
-            );
-        });
+        new(
+            "describe",
+            "Shows a group's members and offsets, and the queue of a share group.",
+            [Names.Group],
+            async run =>
+            {
+                var detail = await run.Api.GetAsync<GroupDetail>(ApiPath.Of("groups", run.Get(Names.Group)));
+                var offsets = await run.Api.ListAsync<GroupOffset>(
+                    ApiPath.Of("groups", run.Get(Names.Group), "offsets")
+                );
+                var (group, grid) = (detail.Group, OffsetGrid(offsets));
+                var queue = group.Type == "share" ? await QueueCommands.GetAsync(run) : null;
+                var report = new Report()
+                    .Facts([
+                        ("Group", group.Id),
+                        ("State", group.State),
+                        ("Type", group.Type),
+                        ("Assignor", detail.Assignor),
+                        ("Coordinator", group.Coordinator),
+                        ("Lag", RecordsOf(group.Lag)),
+                        .. queue is null ? [] : QueueCommands.FactsOf(queue),
+                    ])
+                    .TableIfAny(MemberGrid(detail, queue))
+                    .TableIfAny(grid);
+                run.Show(
+                    new Answer(
+                        Json.ObjectOf([
+                            ("group", Json.Of(group)),
+                            ("assignor", json => json.WriteStringValue(detail.Assignor)),
+                            ("members", Json.ArrayOf(detail.Members)),
+                            ("offsets", Json.ArrayOf(offsets)),
+                            .. queue is null ? [] : new[] { ("queue", Json.Of(queue)) },
+                        ]),
+                        grid,
+                        queue is null ? report : QueueCommands.AddTo(report, queue)
+                    )
+                );
+            }
+        );
 
     private static ApiCommand Lag()
     {
@@ -253,7 +267,7 @@ internal static class GroupCommands
             ("topics", g => Cell.List(g.Topics))
         );
 
-    private static Grid MemberGrid(GroupDetail detail)
+    private static Grid MemberGrid(GroupDetail detail, QueueInfo? queue)
     {
         (string, Func<MemberInfo, Cell>)[] ofConsumerGroups =
         [
@@ -269,6 +283,7 @@ internal static class GroupCommands
                 ("host", m => m.Host),
                 ("assignment", m => TextOf(m.Assignment)),
                 .. detail.Group.Type == "consumer" ? ofConsumerGroups : [],
+                .. queue is null ? [] : QueueCommands.MemberColumns(queue),
             ]
         );
     }

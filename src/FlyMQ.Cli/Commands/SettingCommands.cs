@@ -82,7 +82,7 @@ internal static class SettingCommands
     private static async Task<ApiPath> LevelsPathAsync(Invocation run) =>
         ApiPath.Of("nodes", $"{run.Get(Node) ?? (await run.Api.GetAsync<Me>("me")).NodeId}", "log-levels");
 
-    private static Task PatchAsync<T>(Invocation run, ApiPath path, T body) =>
+    public static Task PatchAsync<T>(Invocation run, ApiPath path, T body) =>
         run.ChangeAsync(async dry =>
             Answer.Of(await run.Api.SendAsync<ChangeResult>(HttpMethod.Patch, path.With("dry_run", dry), Json.Of(body)))
         );

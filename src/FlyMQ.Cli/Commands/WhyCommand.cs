@@ -37,7 +37,7 @@ internal static class WhyCommand
         return report;
     }
 
-    private static void Add(Report report, Finding finding, string heading, Tone tone)
+    public static void Add(Report report, Finding finding, string heading, Tone tone)
     {
         if (report.Lines.Count > 0)
         {

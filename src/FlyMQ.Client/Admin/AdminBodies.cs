@@ -30,6 +30,8 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(GroupDiagnosis))]
 [JsonSerializable(typeof(RedriveLetters))]
 [JsonSerializable(typeof(RedriveResult))]
+[JsonSerializable(typeof(QueueInfo))]
+[JsonSerializable(typeof(Page<QueueRecord>))]
 internal sealed partial class AdminBodies : JsonSerializerContext
 {
     /// <summary>Knows the public bodies too.</summary>

@@ -1,6 +1,6 @@
 namespace FlyMQ.Partitions.Sharing;
 
-/// <summary>Counts what becomes of the records of share groups on one node. Safe to use from any thread.</summary>
+/// <summary>Counts what becomes of the records of share groups. Safe to use from any thread.</summary>
 internal sealed class ShareCounters
 {
     private readonly long[] _counts = new long[(int)ShareEvent.UnreadableDelay + 1];
@@ -8,6 +8,17 @@ internal sealed class ShareCounters
     public long this[ShareEvent counted] => Volatile.Read(ref _counts[(int)counted]);
 
     public void Add(ShareEvent counted, long records = 1) => Interlocked.Add(ref _counts[(int)counted], records);
+
+    /// <summary>Adds the counts to others, and takes them off here. One caller at a time.</summary>
+    public void MoveTo(ShareCounters sum)
+    {
+        foreach (var counted in Enum.GetValues<ShareEvent>())
+        {
+            var records = this[counted];
+            Add(counted, -records);
+            sum.Add(counted, records);
+        }
+    }
 }
 
 internal enum ShareEvent

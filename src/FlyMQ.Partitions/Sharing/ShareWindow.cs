@@ -73,6 +73,9 @@ internal sealed class ShareWindow
 
     public WindowTotals Totals => _pages.Totals;
 
+    /// <summary>The pages in order, for reading only.</summary>
+    public IEnumerable<WindowPage> Pages => _pages.Between(0, long.MaxValue).Select(page => _pages.PageOrNull(page)!);
+
     public long Bytes => Totals.Bytes + _keys.Bytes;
 
     /// <summary>The first offset that <see cref="Inspect"/> wants; <see cref="long.MaxValue"/> if it has no room.</summary>

@@ -21,6 +21,9 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
     /// <summary>The changes up to this <see cref="Version"/> are committed.</summary>
     public long StoredVersion { get; private set; }
 
+    /// <summary>A reset gives the stored state another one.</summary>
+    public long StateEpoch => loaded.StateEpoch;
+
     public bool WantsStore => Version > StoredVersion;
 
     /// <summary>Notes that a record's page differs. That alone needs no store, because the head still ends before it.</summary>

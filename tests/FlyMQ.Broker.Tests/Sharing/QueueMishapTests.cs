@@ -111,7 +111,8 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await own.Broker.Partitions.Find(scene.Topic, 0)!.DeleteRecordsAsync(new Records.Offset(2));
         await worker.AcknowledgeAsync(Accept, 1);
 
-        Assert.Equal(1, own.Broker.Sharing.Parts.Counters[Partitions.Sharing.ShareEvent.Deleted]);
+        var counters = own.Broker.Sharing.Outcomes.Collect(own.Broker.Sharing.Shares.All);
+        Assert.Equal(1, Assert.Single(counters).Value[Partitions.Sharing.ShareEvent.Deleted]);
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace FlyMQ.Compatibility.Wire;
 /// <summary>Requests for topics, configurations and groups, which a test sends over a <see cref="RawConnection"/>.</summary>
 internal static class RawRequests
 {
-    public const sbyte TopicResource = 2, BrokerResource = 4;
+    public const sbyte TopicResource = 2, BrokerResource = 4, GroupResource = 32;
     private const short Produce = 0, FindCoordinator = 10, CreateTopics = 19;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

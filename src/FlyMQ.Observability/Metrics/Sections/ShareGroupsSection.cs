@@ -18,7 +18,8 @@ internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
             new(
                 "flymq_share_record_events_total",
                 MetricType.Counter,
-                "What has happened to records of share groups",
+                "What has happened to records of a share group",
+                "group",
                 "event"
             ),
         Memory = new("flymq_share_memory_bytes", MetricType.Gauge, "The memory of those unfinished records"),
@@ -66,9 +67,12 @@ internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
         }
 
         page.Begin(Events);
-        foreach (var (counted, label) in Labels)
+        foreach (var (group, counters) in sharing.Outcomes.Collect(sharing.Shares.All))
         {
-            page.Sample(Events, sharing.Parts.Counters[counted], label);
+            foreach (var (counted, label) in Labels)
+            {
+                page.Sample(Events, counters[counted], group, label);
+            }
         }
 
         page.One(Memory, sharing.Parts.Memory.Used);

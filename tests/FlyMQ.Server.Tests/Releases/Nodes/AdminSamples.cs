@@ -5,6 +5,7 @@ using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Trails;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata.Nodes;
@@ -125,6 +126,37 @@ internal static class AdminSamples
         )
     );
 
+    private static readonly ReportKind[] QueueReports =
+    [
+        ReportKind.QueuePlaces,
+        ReportKind.LedQueue,
+        ReportKind.StoredQueue,
+    ];
+
+    private static readonly QueuePlace Place = new("jobs", 1, 4, 600, 10, 520);
+    private static readonly UnfinishedJob Job = new(520, JobState.InFlight, 2, 9, "app-1", 1.5);
+
+    private static readonly NodeReport OfQueue = new(
+        2,
+        Places: [Place],
+        Queue: new QueueReport(
+            [
+                new QueuePart(
+                    "jobs",
+                    1,
+                    new QueueLog(10, 20),
+                    new QueueContent(600, [new(3, Job, 8, 9)], [new(3, Job, 2.5)], [Job])
+                    {
+                        Blocking = new(Job, 5),
+                        LetterProblem = "why",
+                        LacksMemory = true,
+                    }
+                ),
+            ],
+            3.5
+        )
+    );
+
     public static IEnumerable<MessageSample> All =>
         [
             .. Queries.Select(Query),
@@ -140,6 +172,14 @@ internal static class AdminSamples
             ),
             Json(Answer, Report, NodeJson.Default.NodeReport),
             Json($"{Answer}-Group", OfGroup, NodeJson.Default.NodeReport),
+            .. QueueReports.Select(kind =>
+                Json(
+                    $"{Request}-{kind}",
+                    new ReportRequest(kind, Group: "workers", Queue: new([Place], 100, JobState.Dying)),
+                    NodeJson.Default.ReportRequest
+                )
+            ),
+            Json($"{Answer}-Queue", OfQueue, NodeJson.Default.NodeReport),
         ];
 
     private static MessageSample Query(TrailRequestKind kind)

@@ -15,14 +15,16 @@ import { amount, count, NONE, plural, seconds, visible } from '../lib/format.js'
 import { live } from '../lib/live.js';
 import { may } from '../lib/me.js';
 import { go } from '../lib/router.js';
+import { queueCards } from './group/queue.js';
 
 // With any other cause the group stands, and the trend of its last minutes predicts nothing.
-const SLOWING = ['quota', 'hot_key', 'hot_partition', 'too_slow'];
+const SLOWING = ['quota', 'hot_key', 'hot_partition', 'too_slow', 'backoff', 'locks_full'];
 
 export default async function groupPage(page) {
   const id = page.parts[1];
   let isHeld = false;
   let detail = await get(path`groups/${id}`, null, page.signal);
+  const isQueue = detail.group.type === 'share';
   const [state, summary, stats, members] = [h('span'), h('span'), slot('.stats'), slot()];
   const inRecords = timeChart(page, { label: 'Lag in records', format: amount });
   const inSeconds = timeChart(page, { label: 'Lag in seconds', format: seconds, unit: 'seconds' });
@@ -70,8 +72,8 @@ export default async function groupPage(page) {
   const offsets = pagedList(page, {
     address: path`groups/${id}/offsets`,
     filters: { sort: page.query.sort, order: page.query.order },
-    render: (items) => table(offsetColumns(detail.members, mayReset && reset), items, offsets.sorting('partition')),
-    whenEmpty: () => empty('bookmark', 'No offsets yet', 'The group has not committed an offset.'),
+    render: (items) => table(offsetColumns(detail, mayReset && reset), items, offsets.sorting('partition')),
+    whenEmpty: () => empty('bookmark', 'No offsets yet', isQueue ? 'No worker has fetched.' : 'The group has not committed an offset.'),
   });
   const actions = [
     span.element,
@@ -81,6 +83,7 @@ export default async function groupPage(page) {
   return [
     pageHead(id, { parent: ['Groups', ['groups']], beside: state, text: summary, actions }),
     why,
+    isQueue && queueCards(page, id),
     card(null, stats),
     h('div.columns', card('Lag in records', inRecords.element), card('Lag in seconds', inSeconds.element)),
     card('Offsets', offsets.content),
@@ -98,15 +101,16 @@ const summaryOf = ({ group, assignor }) =>
     .filter(Boolean)
     .join(' · ');
 
-function figures({ lag }, isHeld) {
+function figures({ lag, type }, isHeld) {
+  const open = type === 'share' ? 'unfinished' : 'unread';
   const change =
     lag.trend === null
       ? NONE
       : [`${lag.trend >= 0.005 ? '+' : ''}${amount(Math.round(lag.trend * 100) / 100 || 0)}`, h('small', 'records/s')];
   const unknown = lag.unknown_partitions && `no leader answers for ${plural(lag.unknown_partitions, 'partition')}`;
   return [
-    stat('Lag', lagRecords(lag), unknown || 'unread records'),
-    stat('Behind', lagSeconds(lag), 'age of the oldest unread record'),
+    stat('Lag', lagRecords(lag), unknown || (type === 'share' ? 'unfinished records that are due' : 'unread records')),
+    stat('Behind', lagSeconds(lag), `age of the oldest ${open} record`),
     stat('Trend', change, lag.trend === null ? (unknown ? 'unknown' : 'not measured yet') : 'change of the lag'),
     isHeld
       ? stat('Cleared in', NONE, 'not while the cause lasts')
@@ -126,7 +130,8 @@ const committedOf = ({ topic, partition, committed, end_offset: end }) =>
       )
     : count(committed);
 
-function offsetColumns(members, reset) {
+function offsetColumns({ group, members }, reset) {
+  const isQueue = group.type === 'share';
   const resetOne = ({ topic, partition }) =>
     button(`Reset partition ${partition} of ${topic}`, () => reset({ topic, partition, to: 'shift', shift: 1 }), {
       symbol: 'clock-rotate-left',
@@ -137,7 +142,7 @@ function offsetColumns(members, reset) {
   return [
     { title: 'Topic', cell: ({ topic }) => link(['topics', topic], topic) },
     { title: 'Partition', sort: 'partition', kind: 'number', cell: ({ partition }) => partition },
-    { title: 'Committed', sort: 'committed', kind: 'number', isOptional: true, cell: committedOf },
+    { title: isQueue ? 'First unfinished' : 'Committed', sort: 'committed', kind: 'number', isOptional: true, cell: committedOf },
     {
       title: 'End offset',
       sort: 'end_offset',
@@ -148,7 +153,7 @@ function offsetColumns(members, reset) {
     { title: 'Lag', sort: 'lag', kind: 'number', cell: ({ lag }) => lagRecords(lag) },
     { title: 'Behind', sort: 'lag_seconds', kind: 'number', cell: ({ lag }) => seconds(lag?.seconds) },
     { title: 'Trend', sort: 'trend', isOptional: true, cell: trendOf },
-    { title: 'Read by', isOptional: true, cell: ({ member }) => muted(visible(clients.get(member) ?? NONE)) },
+    !isQueue && { title: 'Read by', isOptional: true, cell: ({ member }) => muted(visible(clients.get(member) ?? NONE)) },
     reset && { title: 'Actions', kind: 'actions', cell: resetOne },
   ];
 }

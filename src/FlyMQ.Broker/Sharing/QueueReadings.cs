@@ -1,0 +1,102 @@
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Metadata;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Records;
+
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>
+/// Tells administrators what this node knows of a share group's records. It loads no window and keeps none alive, so
+/// looking at a queue changes nothing.
+/// </summary>
+internal static class QueueReadings
+{
+    /// <summary>A group's positions, in the order of topics and partitions. For the owner of the group's shard.</summary>
+    public static List<QueuePlace> PlacesOf(ShareGroup group, ClusterImage image) =>
+        [
+            .. group
+                .Positions.Partitions.Select(p =>
+                    image.TopicOrNull(p.Key.TopicId) is { } topic && p.Value.Head is { NextOffset: >= 0 } head
+                        ? new QueuePlace(topic.Name, p.Key.Partition, head.StateEpoch, head.NextOffset)
+                        : null
+                )
+                .OfType<QueuePlace>()
+                .OrderBy(place => place.Topic, StringComparer.Ordinal)
+                .ThenBy(place => place.Partition),
+        ];
+
+    /// <summary>A group's stored state in some places. For the owner of the group's shard. The result never changes.</summary>
+    public static List<(QueuePlace Place, ShareState State)> StatesOf(
+        ShareGroup group,
+        QueueQuestion question,
+        ClusterImage image
+    ) =>
+        [
+            .. from place in question.Places
+            let id = new TopicIdPartition(image.TopicOrNull(place.Topic)?.Id ?? Guid.Empty, place.Partition)
+            let position = @group.Positions.Partitions.GetValueOrDefault(id)
+            where position?.Head is { NextOffset: >= 0 }
+            select (place, new ShareState(position.Head!, [.. position.Pages])),
+        ];
+
+    public static QueueReport OfStored(
+        List<(QueuePlace Place, ShareState State)> stored,
+        QueueQuestion question,
+        DateTimeOffset now
+    )
+    {
+        var (left, time) = (question.Limit, new ShareTime(NowMs: 0, now.ToUnixTimeMilliseconds()));
+        Dictionary<int, ShareSession> nobody = [];
+        List<QueuePart> parts = [];
+        foreach (var (place, state) in stored)
+        {
+            var content = new QueueTally(place, left, question.State, time, nobody).Of(state);
+            left -= content.Listed.Count;
+            parts.Add(new QueuePart(place.Topic, place.Partition, Log: null, content));
+        }
+
+        return new QueueReport(parts);
+    }
+
+    /// <summary>The places that this node leads.</summary>
+    public static QueueReport OfLed(ShareServices services, string group, QueueQuestion question)
+    {
+        var (left, sessions) = (question.Limit, services.Sessions.Of(group));
+        List<QueuePart> parts = [];
+        foreach (var place in question.Places)
+        {
+            if (
+                services.Parts.Partitions.Find(place.Topic, place.Partition)
+                is not { View: { IsLeader: true } view } led
+            )
+            {
+                continue;
+            }
+
+            var share = services.Shares.Find(new ShareKey(group, led.Id));
+            QueueContent? content = null;
+            share?.Change(window =>
+            {
+                if (window.Changes.StateEpoch == place.StateEpoch)
+                {
+                    var kept = place with { LogStart = view.LogStartOffset.Value };
+                    content = new QueueTally(kept, left, question.State, share.Now(), sessions).Of(window) with
+                    {
+                        LetterProblem = share.LetterProblem,
+                    };
+                }
+            });
+            left -= content?.Listed.Count ?? 0;
+            var next = Offset.Max(new Offset(content?.NextOffset ?? place.NextOffset), view.LogStartOffset);
+            var end = view.HighWatermark;
+            var unread = next < end ? end - next - led.SkippedBetween(next, end) : 0;
+            parts.Add(
+                new QueuePart(place.Topic, place.Partition, new QueueLog(view.LogStartOffset.Value, unread), content)
+            );
+        }
+
+        var lastMs = sessions.Values.Select(session => session.Activity.LastMs).DefaultIfEmpty(-1).Max();
+        var nowMs = services.Parts.Time.GetElapsedTime(0).TotalMilliseconds;
+        return new QueueReport(parts, lastMs < 0 ? null : Math.Max(0, nowMs - lastMs) / 1000);
+    }
+}

@@ -1,0 +1,99 @@
+namespace FlyMQ.Broker.Sharing;
+
+/// <summary>What an unfinished record waits for. Nodes send each other these numbers.</summary>
+internal enum JobState
+{
+    /// <summary>The next fetch can have it.</summary>
+    Waiting = 0,
+
+    /// <summary>An earlier record of its key is not finished.</summary>
+    Blocked = 1,
+
+    /// <summary>Its header holds it back.</summary>
+    Delayed = 2,
+
+    /// <summary>A delivery has failed, and the next is not due.</summary>
+    Backoff = 3,
+    InFlight = 4,
+
+    /// <summary>It is given up, and its dead letter is not written.</summary>
+    Dying = 5,
+}
+
+/// <summary>Asks a node about a share group's records in some partitions.</summary>
+/// <param name="Places">In the order in which records are listed.</param>
+/// <param name="Limit">The most records that the node lists, in all places together.</param>
+/// <param name="State">Only such records are listed. Null for all.</param>
+internal sealed record QueueQuestion(IReadOnlyList<QueuePlace> Places, int Limit = 0, JobState? State = null);
+
+/// <summary>A share group's stored position in a partition.</summary>
+/// <param name="StateEpoch">A window with another one has yet to learn of a reset.</param>
+/// <param name="LogStart">Records below it are deleted. The coordinator has to be told.</param>
+/// <param name="ListFrom">Records below it are counted, and not listed.</param>
+internal sealed record QueuePlace(
+    string Topic,
+    int Partition,
+    long StateEpoch,
+    long NextOffset,
+    long LogStart = 0,
+    long ListFrom = 0
+);
+
+/// <summary>A node's answer to a <see cref="QueueQuestion"/>.</summary>
+/// <param name="IdleSeconds">The time since a worker last got or answered a record here; null if none has.</param>
+internal sealed record QueueReport(IReadOnlyList<QueuePart> Parts, double? IdleSeconds = null);
+
+/// <param name="Log">Null unless the leader has answered.</param>
+/// <param name="Content">Null if the leader has no window. The coordinator knows the records then.</param>
+internal sealed record QueuePart(string Topic, int Partition, QueueLog? Log, QueueContent? Content);
+
+/// <param name="Unread">The records from the group's next offset to the high watermark.</param>
+internal sealed record QueueLog(long Start, long Unread);
+
+/// <summary>The unfinished records of a share group in a partition, as far as they have been read.</summary>
+/// <param name="States">One for each state that has records.</param>
+/// <param name="Listed">In the order of their offsets.</param>
+internal sealed record QueueContent(
+    long NextOffset,
+    IReadOnlyList<JobsInState> States,
+    IReadOnlyList<HeldJobs> Holders,
+    IReadOnlyList<UnfinishedJob> Listed
+)
+{
+    /// <summary>The first record for which later ones of its key wait.</summary>
+    public BlockingJob? Blocking { get; init; }
+
+    /// <summary>The reason why the last dead letters were not written.</summary>
+    public string? LetterProblem { get; init; }
+
+    /// <summary>True if the leader reads no further, because it or the coordinator is short of memory.</summary>
+    public bool LacksMemory { get; init; }
+
+    public JobsInState? In(JobState state) => States.FirstOrDefault(jobs => jobs.First.State == state);
+
+    public int CountOf(JobState state) => In(state)?.Count ?? 0;
+}
+
+/// <param name="Deliveries">Includes the one that is under way.</param>
+/// <param name="DueMs">The end of its delay or back-off in milliseconds since 1970; 0 if it has had none.</param>
+/// <param name="Member">The worker that holds it.</param>
+/// <param name="LockSeconds">The time until that worker's lock ends.</param>
+internal sealed record UnfinishedJob(
+    long Offset,
+    JobState State,
+    int Deliveries,
+    long DueMs,
+    string? Member = null,
+    double? LockSeconds = null
+);
+
+/// <param name="First">The one with the lowest offset.</param>
+/// <param name="FirstDueMs">The earliest of their due times.</param>
+internal sealed record JobsInState(int Count, UnfinishedJob First, long FirstDueMs, long LastDueMs);
+
+/// <summary>The records that one worker holds.</summary>
+/// <param name="SilentSeconds">The time for which the worker has owed this node an answer. Renewals are none.</param>
+internal sealed record HeldJobs(int Count, UnfinishedJob First, double SilentSeconds);
+
+/// <param name="Followers">The records of its key that wait for it.</param>
+internal sealed record BlockingJob(UnfinishedJob Job, int Followers);

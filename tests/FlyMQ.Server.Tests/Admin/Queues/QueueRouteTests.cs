@@ -1,0 +1,263 @@
+using FlyMQ.Client.Admin;
+using FlyMQ.Server.Tests.Admin.Routes;
+
+namespace FlyMQ.Server.Tests.Admin.Queues;
+
+[Collection(nameof(SharedBroker))]
+public sealed class QueueRouteTests(SharedBroker shared)
+{
+    private const string Hour = "3600000";
+
+    private readonly Api _api = shared.Api;
+
+    [Fact]
+    public async Task Each_record_is_listed_in_its_state_and_the_diagnosis_names_what_holds_it()
+    {
+        await using var queue = await NewAsync(
+            "q.states",
+            ("share.order", "key"),
+            ("share.delay.max.ms", Hour),
+            ("share.retry.backoff.ms", Hour),
+            ("share.retry.backoff.max.ms", Hour),
+            ("errors.deadletterqueue.topic.name", "dlq.q.states")
+        );
+        await queue.ProduceAsync(0, ("a", 0), ("a", 0), ("b", 1800), ("c", 0), ("d", 0), ("e", 0), ("f", 0), ("a", 0));
+        Assert.True(await (await queue.TakeAsync()).ReleaseAsync());
+        Assert.True(await (await queue.TakeAsync()).RejectAsync());
+        Assert.True(await (await queue.TakeAsync()).AcceptAsync());
+        await queue.TakeAsync();
+        await queue.ProduceAsync(0, ("g", 0));
+
+        var records = await _api.ListAsync<QueueRecord>("groups/q.states/records");
+        Assert.Equal(
+            [
+                "0@0 backoff#1",
+                "0@1 blocked#0",
+                "0@2 delayed#0",
+                "0@3 dying#1",
+                "0@5 in_flight#1 anna",
+                "0@6 waiting#0",
+                "0@7 blocked#0",
+            ],
+            records.Select(QueueScene.TextOf)
+        );
+        Assert.InRange((records[0].Due - DateTimeOffset.UtcNow)!.Value.TotalMinutes, 50, 61);
+        Assert.InRange((records[2].Due - DateTimeOffset.UtcNow)!.Value.TotalMinutes, 20, 30);
+        Assert.Equal([5], records.Where(r => r.LockEnds is not null).Select(r => r.Offset));
+        var info = await _api.GetAsync<QueueInfo>("groups/q.states/queue");
+        Assert.Equal(
+            new QueueCounts(Waiting: 2, Unread: 1, Blocked: 2, Delayed: 1, Backoff: 1, InFlight: 1, Dying: 1),
+            info.Records
+        );
+        Assert.Equal((records[4].Holder, 1L), (Assert.Single(info.Workers).Holder, info.Workers[0].InFlight));
+        Assert.Equal(("dlq.q.states", null), (info.DeadLetterTopic, info.DeadLetters));
+
+        Assert.Equal(
+            "They go to dlq.q.states. There is no such topic.",
+            (await queue.FindingAsync("dead_letters")).Evidence[0]
+        );
+        Assert.Equal(new RecordPlace("q.states", 0, 0), (await queue.FindingAsync("backoff")).Record);
+        Assert.Equal(
+            "The record at offset 0 in partition 0 of q.states holds up 2 later records of its key.",
+            (await queue.FindingAsync("key_blocked")).Summary
+        );
+
+        await _api.AskAsync<CreatedTopic>(
+            "POST topics",
+            """{"name":"dlq.q.states","configs":{"errors.deadletterqueue.group.enable":"true"}}"""
+        );
+        await _api.UntilAsync<QueueInfo>(
+            "groups/q.states/queue",
+            now => now is { DeadLetters: 1, Records.Dying: 0 },
+            pauseMs: 20
+        );
+        await queue.LeaveAsync();
+        Assert.StartsWith(
+            "5 records wait in partition 0 of q.states",
+            (await queue.FindingAsync("no_members")).Evidence[0],
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_reset_shows_at_once_although_the_leader_keeps_its_window()
+    {
+        await using var queue = await NewAsync("q.reset");
+        await queue.ProduceAsync(0, ("a", 0), ("b", 0), ("c", 0));
+        await queue.TakeAsync();
+        await queue.LeaveAsync();
+        Assert.Equal(
+            ["0@0 waiting#1"],
+            (await _api.ListAsync<QueueRecord>("groups/q.reset/records")).Select(QueueScene.TextOf)
+        );
+
+        await _api.AskAsync<ResetResult>("POST groups/q.reset/reset", new ResetOffsets("offset", Offset: 2));
+
+        Assert.Empty(await _api.ListAsync<QueueRecord>("groups/q.reset/records"));
+        Assert.Equal(
+            new QueueCounts(1, 1, 0, 0, 0, 0, 0),
+            (await _api.GetAsync<QueueInfo>("groups/q.reset/queue")).Records
+        );
+    }
+
+    [Fact]
+    public async Task A_window_that_is_full_of_delayed_records_is_named()
+    {
+        await using var queue = await NewAsync(
+            "q.full",
+            ("share.delay.max.ms", Hour),
+            ("share.partition.max.waiting.records", "100")
+        );
+        await queue.ProduceAsync(0, [("first", 0), .. Enumerable.Repeat(("later", 1800), 100), ("urgent", 0)]);
+        Assert.True(await (await queue.TakeAsync()).AcceptAsync());
+        var urgent = queue.TakeAsync();
+
+        Assert.Equal(
+            "The leader of partition 0 of q.full reads no further, so no worker gets the 1 record from offset 101.",
+            (await queue.FindingAsync("window_full")).Summary
+        );
+
+        await queue.ConfigureAsync(("share.partition.max.waiting.records", "200"));
+        Assert.True(await (await urgent).AcceptAsync());
+        var healthy = await _api.GetAsync<GroupDiagnosis>("groups/q.full/why");
+        Assert.Equal(("ok", "The group is not late: it has 100 records delayed."), (healthy.Status, healthy.Summary));
+    }
+
+    [Fact]
+    public async Task A_worker_that_only_renews_its_lock_is_named_until_it_answers()
+    {
+        using var folder = new TempFolder();
+        await using var broker = await SharedBroker.StartAsync(
+            folder.Path,
+            ("listeners", "clients=127.0.0.1:0"),
+            ("metadata.listen", "127.0.0.1:0"),
+            ("offsets.topic_num_partitions", "1"),
+            ("groups.share.min_record_lock_duration_ms", "1000")
+        );
+        using var api = new Api(broker.AdminPort);
+        await api.AskAsync<CreatedTopic>("POST topics", new CreateTopic("hung", 1));
+        await using var queue = new QueueScene(api, broker.Listeners[0].Advertised.Port, "hung");
+        await queue.ConfigureAsync(("share.record.lock.duration.ms", "1000"));
+        await queue.ProduceAsync(0, ("a", 0));
+
+        // On a busy machine a renewal can be late, and the record comes again.
+        var job = await queue.TakeAsync();
+        var finding = queue.FindingAsync("not_answering");
+        while (await Task.WhenAny(finding, Task.Delay(Timeout.Infinite, job.LockLost)) != finding)
+        {
+            job = await queue.TakeAsync();
+        }
+
+        Assert.StartsWith(
+            "The worker anna on 127.0.0.1 holds 1 record, and has not answered for",
+            (await finding).Summary,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(new RecordPlace("hung", 0, 0), (await finding).Record);
+        await job.AcceptAsync();
+        Assert.DoesNotContain((await api.GetAsync<GroupDiagnosis>("groups/hung/why")).Causes, c =>
+            c.Reason == "not_answering"
+        );
+    }
+
+    [Fact]
+    public async Task A_delay_above_the_retention_is_warned_of()
+    {
+        const string warning = "Retention can delete delayed records of q.kept before they are due.";
+        await using var queue = await NewAsync("q.kept");
+        Assert.EndsWith(
+            "Give its topics a retention.ms of at least 1 h, or delayed records can be deleted.",
+            await queue.ConfigureAsync(("share.delay.max.ms", Hour)),
+            StringComparison.Ordinal
+        );
+        await queue.ProduceAsync(0, ("a", 0));
+        await queue.TakeAsync();
+        Task<string> KeepAsync(string ms) =>
+            _api.ChangeAsync(
+                "PATCH topics/q.kept/configs",
+                new ChangeConfigs(new Dictionary<string, string?> { ["retention.ms"] = ms })
+            );
+
+        Assert.DoesNotContain("Warning", await KeepAsync("-1") + await KeepAsync(Hour), StringComparison.Ordinal);
+        Assert.Empty((await _api.GetAsync<QueueInfo>("groups/q.kept/queue")).Warnings);
+        Assert.Contains(warning, await KeepAsync("1800000"), StringComparison.Ordinal);
+        Assert.Equal(warning, (await queue.FindingAsync("delay_above_retention")).Summary);
+        Assert.DoesNotContain(
+            "Warning",
+            await queue.ConfigureAsync(("share.delay.max.ms", "1800000")),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            warning,
+            await queue.ConfigureAsync(("share.delay.max.ms", "1800001")),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Bad_requests_are_refused_and_a_user_learns_nothing_of_hidden_topics()
+    {
+        await using var queue = await NewAsync("q.rights", ("errors.deadletterqueue.topic.name", "dlq.hidden"));
+        await queue.ProduceAsync(0, ("a", 0));
+        await queue.TakeAsync();
+        await queue.LeaveAsync();
+        await shared.Kafka.CommitAsync("q.classic", "q.rights", 0);
+        await _api.ChangeAsync("PUT users/quinn", new SetPassword(Api.Password));
+        using var quinn = new Api(shared.Broker.AdminPort, "quinn");
+        foreach (var route in (string[])["queue", "records"])
+        {
+            await _api.RefusesAsync($"GET groups/q.none/{route}", null, 404, "GROUP_ID_NOT_FOUND");
+            await _api.RefusesAsync($"GET groups/q.classic/{route}", null, 400, "is no share group");
+            await quinn.RefusesAsync($"GET groups/q.rights/{route}", null, 403, "GROUP_AUTHORIZATION_FAILED");
+        }
+
+        foreach (
+            var query in (string[])
+                ["state=dead", "limit=10001", "partition=-1", "cursor=x", $"cursor=a:0:{long.MaxValue}"]
+        )
+        {
+            await _api.RefusesAsync($"GET groups/q.rights/records?{query}", null, 400, $"{query} is not accepted");
+        }
+
+        await _api.RefusesAsync(
+            "PATCH groups/q.rights/configs",
+            """{"configs":{"share.oder":null}}""",
+            400,
+            "no key share.oder"
+        );
+        await _api.RefusesAsync(
+            "PATCH groups/q.rights/configs",
+            """{"configs":{"share.order":"time"}}""",
+            400,
+            "share.order"
+        );
+        await _api.AskAsync<AclChange>(
+            "POST acls",
+            new CreateAcls([new("User:quinn", "Group", "q.rights", "Describe")])
+        );
+        await quinn.RefusesAsync("GET groups/q.rights/configs", null, 403, "DescribeConfigs");
+        await quinn.RefusesAsync(
+            "PATCH groups/q.rights/configs",
+            """{"configs":{"share.order":"key"}}""",
+            403,
+            "AlterConfigs"
+        );
+
+        var hers = await quinn.GetAsync<QueueInfo>("groups/q.rights/queue");
+        Assert.Equal(
+            (new QueueCounts(0, 0, 0, 0, 0, 0, 0), 0, null),
+            (hers.Records, hers.Partitions.Count, hers.DeadLetterTopic)
+        );
+        Assert.Empty(await quinn.ListAsync<QueueRecord>("groups/q.rights/records"));
+        var why = await quinn.GetAsync<GroupDiagnosis>("groups/q.rights/why");
+        Assert.Equal(("unclear", "hidden_topics"), (why.Status, Assert.Single(why.Warnings).Reason));
+    }
+
+    private async Task<QueueScene> NewAsync(string name, params (string Key, string? Value)[] configs)
+    {
+        await shared.CreateAsync(name, 1);
+        var queue = new QueueScene(_api, shared.Broker.Listeners[0].Advertised.Port, name);
+        await queue.ConfigureAsync(configs);
+        return queue;
+    }
+}
