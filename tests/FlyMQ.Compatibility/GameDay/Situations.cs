@@ -72,6 +72,14 @@ internal static class Situations
         {
             Alert = "FlyMQRetentionRisk", At = 40, Within = 44,
         },
+        new("A worker rejects a job, and nobody has created the topic for dead letters", s => Task.WhenAll(s.WriteAsync(), QueueWorkers.RejectOnceAsync(s)))
+        {
+            Alert = "FlyMQDeadLettersNotWritten", Within = 7,
+        },
+        new("The worker of a queue hangs, and its heartbeats go on", s => Task.WhenAll(s.WriteAsync(), QueueWorkers.HangAsync(s)))
+        {
+            Alert = "FlyMQGroupStuck", Within = 23, Shows = (WorstGroup, 15, 50),
+        },
 
         new("A job reads once an hour", s => Task.WhenAll(s.WriteAsync(), s.ReadAsync(0, 8), s.ReadAsync(60, 68))),
         new("A job writes once an hour", s => Task.WhenAll(s.WriteAsync(0, 8), s.WriteAsync(60, 68), s.ReadAsync())),
