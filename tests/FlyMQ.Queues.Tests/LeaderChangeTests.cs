@@ -22,6 +22,42 @@ public sealed class LeaderChangeTests
 
     [Fact]
     [Trait("long", "queues")]
+    public async Task New_leaders_write_the_dead_letters_while_no_consumer_runs()
+    {
+        await using var cluster = await FlyMQCluster.StartAsync();
+        var admin = new Administrator(cluster.BootstrapServers);
+        var options = await admin.NewQueueAsync(
+            partitions: 3,
+            ("errors.deadletterqueue.topic.name", "dlq.late"),
+            ("errors.deadletterqueue.copy.record.enable", "true")
+        );
+        await using (var worker = await Worker.StartAsync(options))
+        {
+            for (var partition = 0; partition < 3; partition++)
+            {
+                await admin.ProduceAsync(options.Group, [$"{partition}"], partition);
+                Assert.True(await (await worker.NextAsync()).RejectAsync());
+            }
+        }
+
+        foreach (var node in cluster.NodeIds)
+        {
+            await cluster.StopNodeAsync(node);
+            await cluster.StartNodeAsync(node);
+        }
+
+        await cluster.CreateTopicAsync(
+            new FlyMQTopic("dlq.late") { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } }
+        );
+
+        await Administrator.UntilAsync(async () =>
+            (await cluster.ReadToEndAsync("dlq.late")).Select(letter => letter.ValueText).Distinct().Order().ToList()
+                is ["0", "1", "2"]
+        );
+    }
+
+    [Fact]
+    [Trait("long", "queues")]
     public async Task A_consumer_follows_Kafka_when_a_leader_is_killed()
     {
         Assert.SkipUnless(KafkaProcess.IsInstalled, "Apache Kafka is not installed");

@@ -286,6 +286,21 @@ internal sealed class LedShare : IPartitionWatcher
         }
     }
 
+    /// <summary>Ends the share for the sake of another, unless it is busy.</summary>
+    public bool TryGiveWay()
+    {
+        lock (_gate)
+        {
+            var givesWay = !_hasEnded && _led.IsAtRest;
+            if (givesWay)
+            {
+                End(ErrorCode.None);
+            }
+
+            return givesWay;
+        }
+    }
+
     public ShareTime Now()
     {
         var (earliestMs, latestMs) = TimeOfDay.Of(_parts.Time);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 
@@ -11,6 +12,13 @@ internal sealed class LedShares(ShareParts parts, ShareJobs jobs, ShareOutcomes 
     private const int OwnBytes = 4096;
 
     private readonly ConcurrentDictionary<ShareKey, LedShare> _shares = new();
+    private readonly ShareTurns _turns = new(TimeSpan.FromMilliseconds(parts.Options.LockDurationMs.Value), parts.Time);
+    private readonly FullMemoryWarning _warning = new(
+        "offsets.memory_bytes",
+        parts.Memory.Limit,
+        (key, _) => parts.Events.TakingTurns(key),
+        parts.Time
+    );
     private volatile bool _isStopping;
 
     public IEnumerable<LedShare> All => _shares.Select(static entry => entry.Value);
@@ -30,14 +38,14 @@ internal sealed class LedShares(ShareParts parts, ShareJobs jobs, ShareOutcomes 
             return ErrorCode.NotLeaderOrFollower;
         }
 
-        // Windows that read ahead stop at the limit, so they leave room for new ones.
-        if (_shares.TryGetValue(key, out share) || parts.Memory.Used > 2 * parts.Memory.Limit)
+        if (_shares.TryGetValue(key, out share) || !TryMakeRoom())
         {
             return ErrorCode.None;
         }
 
         var made = new LedShare(group, partition, view.LeaderEpoch, parts, jobs, Remove);
         parts.Memory.Change(OwnBytes, payer: "");
+        _turns.Add(made);
         share = _shares.GetOrAdd(key, made);
         if (share != made || _isStopping)
         {
@@ -58,8 +66,21 @@ internal sealed class LedShares(ShareParts parts, ShareJobs jobs, ShareOutcomes 
         }
     }
 
+    // Windows that read ahead stop at the limit, so they leave room for new ones.
+    private bool TryMakeRoom()
+    {
+        if (parts.Memory.Used <= 2 * parts.Memory.Limit)
+        {
+            return true;
+        }
+
+        _warning.Refused();
+        return _turns.TakeOverdue()?.TryGiveWay() == true;
+    }
+
     private void Remove(LedShare share)
     {
+        _turns.Remove(share);
         _shares.TryRemove(KeyValuePair.Create(share.Key, share));
         parts.Memory.Change(-OwnBytes, payer: "");
         outcomes.CollectLast(share);

@@ -30,6 +30,9 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
     /// <summary>Null until it has ended. Then the error for fetches, or None if a new load may succeed at once.</summary>
     public ErrorCode? Ending { get; private set; }
 
+    /// <summary>True if an end would lose no lock and no change, and put off no letter.</summary>
+    public bool IsAtRest => Window is null or { Totals: { Acquired: 0, Dying: 0 }, Changes.WantsStore: false };
+
     /// <summary>The error with which a load's answer ends the share. Null if there is a state, or the load is to be repeated.</summary>
     /// <remarks>Clients know only these errors for a partition of a fetch.</remarks>
     public static ErrorCode? EndingOf(ShareAnswer loaded) =>
@@ -161,11 +164,7 @@ internal sealed class LedWindow(long nowMs, int upkeepMs = LedWindow.UpkeepMs)
             return;
         }
 
-        if (
-            !_wasUsed
-            && !isAwaited
-            && Window is null or { Totals: { Acquired: 0, Dying: 0 }, Changes.WantsStore: false }
-        )
+        if (!_wasUsed && !isAwaited && IsAtRest)
         {
             End(ErrorCode.None);
         }

@@ -31,4 +31,11 @@ internal sealed partial class ShareEvents(ILogger logger)
 
     [LoggerMessage(6203, LogLevel.Warning, "Share group {Group} cannot read {Topic}-{Partition}: {Reason}")]
     public partial void CannotRead(string group, string topic, int partition, string reason);
+
+    [LoggerMessage(
+        6204,
+        LogLevel.Warning,
+        "The partitions that share groups read on this node do not all fit into memory. They take turns, so jobs come late. Raise {Key}."
+    )]
+    public partial void TakingTurns(string key);
 }

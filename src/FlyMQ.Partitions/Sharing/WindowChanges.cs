@@ -12,7 +12,8 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
 {
     private readonly HashSet<long> _stale = new(SeededComparer<long>.Instance);
     private long _lastStale = -1;
-    private long _sequence = loaded.Sequence;
+    private long _sequence = loaded.Sequence,
+        _baseSequence;
     private (long Version, IReadOnlyList<SharePageValue> Pages) _storing = (0, []);
 
     /// <summary>Rises with each change that has to be stored.</summary>
@@ -80,6 +81,7 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
             LeaderEpoch = loaded.LeaderEpoch,
             LoadEpoch = loaded.LoadEpoch,
             Sequence = ++_sequence,
+            BaseSequence = _baseSequence,
             NextOffset = nextOffset,
             NextOffsetEpoch = loaded.LeaderEpoch,
             Redrives = redrives.Count,
@@ -100,6 +102,7 @@ internal sealed class WindowChanges(ShareHeadValue loaded, WindowPages pages, Ke
         }
 
         StoredVersion = version;
+        _baseSequence = stored.Count > 0 ? _sequence : _baseSequence;
         foreach (var page in stored)
         {
             foreach (ref var record in pages.Touch(page.Number))

@@ -166,6 +166,50 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
     }
 
     [Fact]
+    public async Task Partitions_that_do_not_all_fit_into_memory_take_turns()
+    {
+        await using var own = new ShareBroker { LockMs = 50 };
+        await own.InitializeAsync();
+        await using var first = await ShareScene.OpenAsync(own);
+        await using var second = await ShareScene.OpenAsync(own);
+        var (idle, late) = (await first.JoinAsync(), await second.JoinAsync());
+        await idle.GetsNothingAsync();
+        TakeMemory(own);
+        TakeMemory(own);
+
+        await second.ProduceAsync("b");
+
+        await Until.TrueAsync(async () => await late.FetchAsync(waitMs: 30) == "b", "the second group's turn");
+        Assert.Equal(second.Group, own.Broker.Sharing.Shares.All.Single().Key.Group);
+    }
+
+    [Fact]
+    public async Task A_last_lock_that_ends_while_nothing_can_be_stored_stops_no_fetch_and_keeps_the_limit()
+    {
+        await using var own = await StartAsync();
+        await using var scene = await ShareScene.OpenAsync(own, "share.delivery.count.limit=2");
+        var (worker, other) = (await scene.JoinAsync(), await scene.JoinAsync());
+        await scene.ProduceAsync("a");
+        await worker.FetchAsync();
+        await other.GetsNothingAsync();
+        await worker.AcknowledgeAsync(Release, 0);
+        Assert.Equal("a#2", await worker.FetchAsync());
+        await scene.SetAsync("share.record.lock.duration.ms=1000");
+        await worker.AcknowledgeAsync(Renew, 0);
+
+        var shard = own.Broker.Partitions.Find("__consumer_offsets", 0)!;
+        shard.Resign(shard.View.LeaderEpoch);
+        var waiting = other.FetchAsync();
+        await Until.TrueAsync(
+            () => Task.FromResult(own.Broker.Sharing.Parts.Counters[Partitions.Sharing.ShareEvent.DeliveryLimit] == 1),
+            "the end of the lock"
+        );
+        await scene.ProduceAsync("b");
+
+        Assert.Equal("b", await waiting);
+    }
+
+    [Fact]
     public async Task A_fetch_that_waits_gets_nothing_once_its_right_is_gone()
     {
         await using var guarded = new GuardedBroker();

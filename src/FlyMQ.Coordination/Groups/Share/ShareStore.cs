@@ -52,7 +52,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
 
     /// <summary>Replaces pages, and then the head. Lack of memory refuses nothing, because members wait for it.</summary>
     /// <param name="pages">One without runs is deleted.</param>
-    /// <returns>FENCED_STATE_EPOCH after a reset, another load, or a later store.</returns>
+    /// <returns>FENCED_STATE_EPOCH after a reset, another load, a later store, or the loss of an earlier one.</returns>
     public static ErrorCode Store(
         ShareGroup group,
         TopicIdPartition partition,
@@ -65,6 +65,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             group.Positions.Partitions.GetValueOrDefault(partition) is not { Head: { } before } position
             || (before.StateEpoch, before.LoadEpoch) != (head.StateEpoch, head.LoadEpoch)
             || head.Sequence <= before.Sequence
+            || head.BaseSequence > before.Sequence
         )
         {
             return ErrorCode.FencedStateEpoch;

@@ -33,6 +33,10 @@ public sealed partial class ShareHeadValue
     [Tag(2)]
     public List<LetterRange> UsedLetters { get; set; } = [];
 
+    /// <summary>The <see cref="Sequence"/> of the last store of pages that this one builds on.</summary>
+    [Tag(3)]
+    public long BaseSequence { get; set; }
+
     /// <summary>Offsets in a partition of a dead-letter topic.</summary>
     public sealed partial class LetterRange
     {

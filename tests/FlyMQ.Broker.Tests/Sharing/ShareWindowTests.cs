@@ -1,0 +1,158 @@
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Tests.Sharing.Simulation;
+using FlyMQ.Coordination;
+using FlyMQ.Coordination.Groups.Share;
+using FlyMQ.Partitions.Sharing;
+using FlyMQ.Protocol;
+using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
+using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.Partitions.Sharing.RedriveOutcome;
+
+namespace FlyMQ.Broker.Tests.Sharing;
+
+/// <summary>A window and a shard in histories that are hard to bring about over the wire.</summary>
+public sealed class ShareWindowTests
+{
+    private const int Holder = 1;
+
+    private readonly SimulatedCoordinator _coordinator = new(new Random(1));
+    private ShareWindow _window;
+
+    public ShareWindowTests()
+    {
+        Decide((shares, effects) => shares.Reset(Group, [(Partition, 0)], "/host", effects, _coordinator.Context));
+        _window = Load();
+    }
+
+    [Fact]
+    public void Records_that_compaction_removes_are_finished_and_can_still_be_acknowledged()
+    {
+        Acquire(0, 3);
+        Acknowledge(Release, 0, 0);
+        Acknowledge(Release, 2, 3);
+        Store();
+
+        Assert.Equal([new AcquiredRun(2, 3, 2)], Acquire(2, 3));
+        Acknowledge(Accept, 1, 1);
+        Store();
+
+        var progress = _coordinator.Committed!.ProgressAt(0)!.Value;
+        Assert.Equal((2, 2), (progress.StartOffset, progress.Unfinished));
+    }
+
+    [Fact]
+    public void A_store_is_refused_by_a_coordinator_that_has_lost_the_one_before()
+    {
+        Acquire(0, 299);
+        Acknowledge(Accept, 256, 256);
+        _window.BeginStore();
+        _window.Changes.EndStore(isCommitted: true);
+
+        Acknowledge(Accept, 257, 257);
+
+        Assert.Equal(ErrorCode.FencedStateEpoch, Store());
+        Assert.Equal(0, Load().OffsetToAcquire());
+    }
+
+    [Fact]
+    public void A_session_that_begins_during_a_load_gets_nothing_from_before_a_reset()
+    {
+        var led = new LedWindow(nowMs: 0);
+        Decide((shares, effects) => shares.Reset(Group, [(Partition, 7)], "/host", effects, _coordinator.Context));
+
+        led.Confirm();
+        led.Open(_window, coordinatorLacksMemory: false);
+
+        Assert.Null(led.NextStep(from: 0, highWatermark: 9, lastStableOffset: 9));
+        led.EndStore(new ShareAnswer(Store()));
+        Assert.Equal(ErrorCode.None, led.Ending);
+    }
+
+    [Fact]
+    public void A_redrive_goes_on_where_a_full_window_has_stopped_it()
+    {
+        Acquire(0, 2);
+        Acknowledge(Reject, 0, 2);
+        Store();
+        _window.Follow(new ShareRules { MaxWaiting = 2 });
+        var letters = new LetterList(Partition, 10, 13, [(10, 0), (11, 1), (12, 2)]);
+        Assert.Equal([Redriven, Redriven, Later], _window.Redrive(letters));
+        Store();
+        Acquire(0, 1);
+        Acknowledge(Accept, 0, 1);
+        Store();
+
+        Assert.Equal([Earlier, Earlier, Redriven], Load().Redrive(letters));
+    }
+
+    [Fact]
+    public void A_redrive_whose_head_is_lost_brings_nothing_back_and_uses_no_letter()
+    {
+        Acquire(0, 0);
+        Acknowledge(Reject, 0, 0);
+        Store();
+        var letters = new LetterList(Partition, 0, 1, [(0, 0)]);
+        _window.Redrive(letters);
+
+        Store(losesHead: true);
+        _window = Load();
+
+        Assert.Equal(1, _window.OffsetToAcquire());
+        Assert.Equal([Redriven], _window.Redrive(letters));
+    }
+
+    [Fact]
+    public void Only_the_oldest_of_too_many_ranges_of_letters_is_forgotten()
+    {
+        static LetterList LetterAt(long offset) => new(Partition, offset, offset + 1, [(offset, 5)]);
+        for (var i = 0; i <= WindowRedrives.MaxRanges; i++)
+        {
+            _window.Redrive(LetterAt(2 * i));
+            Store();
+        }
+
+        _window = Load();
+
+        Assert.Equal([Earlier, Unfinished], [.. _window.Redrive(LetterAt(2)), .. _window.Redrive(LetterAt(0))]);
+    }
+
+    private T Decide<T>(Func<ShareGroups, Effects, T> decide)
+    {
+        List<T> answers = [];
+        _coordinator.Decide(decide, answers.Add);
+        _coordinator.Commit();
+        return answers.Single();
+    }
+
+    private ShareWindow Load()
+    {
+        var loaded = Decide((shares, effects) => shares.Load(Group, Partition, 1, effects, _coordinator.Context));
+        return new ShareWindow(new ShareState(loaded.Head!, loaded.Pages!), 0, 1000, new ShareRules(), new());
+    }
+
+    private ErrorCode Store(bool losesHead = false)
+    {
+        var (head, pages) = _window.BeginStore();
+        var error = Decide(
+            (shares, effects) =>
+            {
+                var outcome = shares.Store(Group, Partition, head, pages, effects);
+                effects.Records.RemoveAll(record => losesHead && record is ShareHeadRecord);
+                return outcome;
+            }
+        );
+        _window.Changes.EndStore(isCommitted: error == ErrorCode.None && !losesHead);
+        return error;
+    }
+
+    /// <summary>A fetch finds the batch with these offsets next in the log.</summary>
+    private List<AcquiredRun> Acquire(long first, long last)
+    {
+        List<AcquiredRun> runs = [];
+        _window.Acquire(_window.OffsetToAcquire(), [new(first, last)], new(Holder, 1000, false), default, runs);
+        return runs;
+    }
+
+    private void Acknowledge(AcknowledgeType type, long first, long last) =>
+        Assert.Equal(ErrorCode.None, _window.Acknowledge(Holder, [new(first, last, [(sbyte)type])], default));
+}
