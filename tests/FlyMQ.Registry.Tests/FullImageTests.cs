@@ -20,7 +20,7 @@ public sealed class FullImageTests
 
     [Fact]
     [Trait("long", "schemas")]
-    public void An_image_at_all_its_limits_can_be_handed_to_another_node()
+    public void An_image_at_all_its_limits_fits_one_frame_and_is_read_again()
     {
         FillSchemas();
         FillConfigs();
@@ -32,7 +32,7 @@ public sealed class FullImageTests
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{bytes.Length >> 20} MiB");
         // The lower bound shows that the parts are full.
-        Assert.InRange(bytes.Length, 3 * SchemaImage.PlentyBytes, MetadataFeed.MaxImageBytes);
+        Assert.InRange(bytes.Length, 3 * SchemaImage.PlentyBytes, ImagePieces.MaxWholeBytes);
         var copy = ImageCodec.Decode(bytes.Span);
         Assert.Equal(_edit.Image.Schemas.Bytes, copy.Schemas.Bytes);
         Assert.True(bytes.Span.SequenceEqual(ImageCodec.Encode(copy).Span));

@@ -30,16 +30,49 @@ internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IRead
     }
 }
 
-/// <summary>A voter's whole image.</summary>
+/// <summary>A voter's whole image, or one of its <see cref="ImagePieces"/>.</summary>
 internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : IQuorumMessage<ImageAnswer>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    public static Task<ImageAnswer> AskAsync(PeerClient voter, CancellationToken cancellation) =>
-        voter.AskAsync<Question, ImageAnswer>(Nodes.NodeApi.CopyImage, new Question(), Timeout, cancellation);
+    /// <summary>The size of the image of which this is a piece. Release 6035b765 sends 0, with the whole image.</summary>
+    public int TotalBytes { get; init; }
+
+    /// <returns>The whole image.</returns>
+    /// <exception cref="IOException">The voter has not given all of it.</exception>
+    public static async Task<ImageAnswer> AskAsync(PeerClient voter, CancellationToken cancellation)
+    {
+        var first = await PieceAsync(number: 1).ConfigureAwait(false);
+        if (first.Bytes.Length >= first.TotalBytes)
+        {
+            return first;
+        }
+
+        var whole = new byte[first.TotalBytes];
+        first.Bytes.CopyTo(whole);
+        for (var (number, offset) = (2, first.Bytes.Length); offset < whole.Length; number++)
+        {
+            var piece = await PieceAsync(number).ConfigureAwait(false);
+            if (piece.Last != first.Last || piece.TotalBytes != whole.Length)
+            {
+                throw new IOException("it has sent a piece of another image");
+            }
+
+            piece.Bytes.CopyTo(whole.AsMemory(offset));
+            offset += piece.Bytes.Length;
+        }
+
+        return first with { Bytes = whole };
+
+        Task<ImageAnswer> PieceAsync(int number) =>
+            voter.AskAsync<Question, ImageAnswer>(Nodes.NodeApi.CopyImage, new Question(number), Timeout, cancellation);
+    }
 
     public static ImageAnswer Read(ref MetadataReader reader) =>
-        new(new LogPosition(reader.Int(), reader.Int()), ImmutableCollectionsMarshal.AsArray(reader.Bytes()));
+        new(new LogPosition(reader.Int(), reader.Int()), ImmutableCollectionsMarshal.AsArray(reader.Bytes()))
+        {
+            TotalBytes = reader.Int32(),
+        };
 
     public LogEntry ToSnapshot() => new(Last.Term, Bytes) { Image = ImageCodec.Decode(Bytes.Span) };
 
@@ -48,6 +81,10 @@ internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes)
         writer.Int(Last.Index);
         writer.Int(Last.Term);
         writer.Bytes(Bytes.Span);
+        if (TotalBytes > 0)
+        {
+            writer.Int(TotalBytes);
+        }
     }
 }
 

@@ -1,4 +1,3 @@
-using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Nodes;
 
 namespace FlyMQ.Metadata.Raft.Voting;
@@ -9,28 +8,16 @@ internal sealed class MetadataFeed(VoterParts parts, RaftEngine engine)
     /// <summary>How long a request waits for an entry.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(500);
 
-    public const int MaxImageBytes = 128 << 20;
-
     public void Start()
     {
         QuorumWire.Serve<Question, FeedAnswer>(parts, NodeApi.FollowMetadata, OnFollowAsync);
-        QuorumWire.Serve<Question, ImageAnswer>(parts, NodeApi.CopyImage, (_, _) => new(Image()));
+        var pieces = new ImagePieces(parts.Applier);
+        QuorumWire.Serve<Question, ImageAnswer>(parts, NodeApi.CopyImage, (peer, asked) => new(pieces.Answer(peer, asked)));
         QuorumWire.Serve<Question, StatusAnswer>(parts, NodeApi.QuorumStatus, (_, _) =>
             engine.LeaderId == parts.Options.NodeId
                 ? new(new StatusAnswer(engine.Progress.Status()))
                 : throw new QuorumRefusedException("it does not lead")
         );
-    }
-
-    private ImageAnswer Image()
-    {
-        var (position, image) = parts.Applier.Applied;
-        var bytes = ImageCodec.Encode(image);
-        return bytes.Length <= MaxImageBytes
-            ? new ImageAnswer(position, bytes)
-            : throw new QuorumRefusedException(
-                $"its metadata has {bytes.Length} bytes, and at most {MaxImageBytes} can be copied"
-            );
     }
 
     private async ValueTask<FeedAnswer> OnFollowAsync(INodePeer peer, Question after)
