@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Schemas;
+using FlyMQ.Security.Acls;
 
 namespace FlyMQ.Admin.Registry;
 
@@ -45,5 +46,5 @@ internal static class SubjectNames
         && subject[..dash] is var topic
         && topic.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
             ? Resource.Topic(topic)
-            : Resource.Topic($"subject:{subject}");
+            : Resource.Topic(AclIndex.SubjectPrefix + subject);
 }

@@ -10,6 +10,9 @@ namespace FlyMQ.Security.Acls;
 /// </summary>
 public sealed class AclIndex
 {
+    /// <summary>A subject of the schema registry that belongs to no topic has the rights of a topic with this in front of its name.</summary>
+    internal const string SubjectPrefix = "subject:";
+
     private static readonly Principal Everybody = Principal.User(AclRule.Wildcard);
     private static readonly int Types = (int)Enum.GetValues<AclResourceType>().Max() + 1;
 
@@ -54,7 +57,7 @@ public sealed class AclIndex
     }
 
     /// <summary>Whether clients have created any rule about the resource, for any principal.</summary>
-    public bool HasRuleFor(AclResourceType type, string name) => _named[(int)type]?.Of(name).MoveNext() == true;
+    public bool HasRuleFor(AclResourceType type, string name) => _named[(int)type]?.Of(name, ShortestPrefixOf(type, name)).MoveNext() == true;
 
     /// <summary>Whether rules allow a client an operation on any resource of a type. Reads all its rules.</summary>
     public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type)
@@ -81,11 +84,15 @@ public sealed class AclIndex
             return;
         }
 
-        foreach (var hosts in table.Of(name))
+        foreach (var hosts in table.Of(name, ShortestPrefixOf(type, name)))
         {
             hosts.AddTo(host, ref allowed, ref denied);
         }
     }
+
+    // A rule for the topics that begin with "sub" must not hold for all subjects.
+    private static int ShortestPrefixOf(AclResourceType type, string name) =>
+        type == AclResourceType.Topic && name.StartsWith(SubjectPrefix, StringComparison.Ordinal) ? SubjectPrefix.Length : 0;
 
     private static PatternTable<T>?[] ByType<T>(IEnumerable<AclRule> rules, Func<IEnumerable<AclRule>, T> valueOf)
     {

@@ -43,7 +43,8 @@ internal sealed class PatternTable<T>
     public IEnumerable<string> Examples => _literals.Keys.Concat(_prefixes.Select(p => p + '\0'));
 
     /// <summary>The values of all patterns that a name matches.</summary>
-    public Matches Of(string name) => new(this, name);
+    /// <param name="shortestPrefix">A shorter beginning does not count.</param>
+    public Matches Of(string name, int shortestPrefix = 0) => new(this, name, shortestPrefix);
 
     // Each step goes to a shorter beginning, so there are at most as many as the name has characters.
     private int LongestBeginningOf(string name, int from)
@@ -69,7 +70,7 @@ internal sealed class PatternTable<T>
     }
 
     /// <summary>Enumerates the exact name, the wildcard, then the beginnings from the longest to the shortest.</summary>
-    public struct Matches(PatternTable<T> table, string name)
+    public struct Matches(PatternTable<T> table, string name, int shortestPrefix)
     {
         private int _step;
         private int _prefix;
@@ -110,7 +111,7 @@ internal sealed class PatternTable<T>
                 _prefix = table._shorter[_prefix];
             }
 
-            if (_prefix < 0)
+            if (_prefix < 0 || table._prefixes[_prefix].Length < shortestPrefix)
             {
                 _prefix = -1;
                 return false;
