@@ -1,3 +1,4 @@
+using System.Text;
 using FlyMQ.Hosting.Options;
 
 namespace FlyMQ.Registry.Tests;
@@ -5,14 +6,14 @@ namespace FlyMQ.Registry.Tests;
 /// <summary>Configurations are only loaded here. No port is bound.</summary>
 public sealed class ListenerOptionsTests
 {
-    private static EffectiveConfig Load(string settings) =>
+    private static EffectiveConfig Load(string settings, string? file = null, string? variable = null) =>
         OptionsLoader.Load(
             settings
                 .Split(' ', StringSplitOptions.RemoveEmptyEntries)
                 .Select(one => one.Split('=', 2))
                 .Select(one => KeyValuePair.Create(one[0], one[1])),
-            [],
-            file: null
+            variable is null ? [] : [KeyValuePair.Create("FLYMQ_SCHEMAS_LISTEN", variable)],
+            file is null ? null : new ConfigFile("flymq.json", Encoding.UTF8.GetBytes(file.Replace('\'', '"')))
         );
 
     [Theory]
@@ -40,7 +41,6 @@ public sealed class ListenerOptionsTests
     [Theory]
     [InlineData("listeners=clients=localhost:8081", "the listener clients")]
     [InlineData("admin.listen=localhost:8081", "admin.listen")]
-    [InlineData("schemas.listen=*:8081 health.listen=localhost:8081", "health.listen")]
     public void The_registry_leaves_its_default_port_to_a_setting(string setting, string user)
     {
         var loaded = Load(setting);
@@ -57,11 +57,24 @@ public sealed class ListenerOptionsTests
         );
     }
 
-    [Fact]
-    public void Another_port_that_is_given_twice_is_a_mistake() =>
+    [Theory]
+    [InlineData("health.listen=localhost:8081", "{'schemas':{'listen':'*:8081'}}", null)]
+    [InlineData("", "{'health':{'listen':'localhost:8081'}}", "*:8081")]
+    public void The_address_that_the_image_or_the_chart_gives_it_yields_too(
+        string flags,
+        string file,
+        string? variable
+    ) => Assert.False(Load(flags, file, variable).Options!.Schemas.Enabled);
+
+    [Theory]
+    [InlineData("schemas.listen=*:8082 health.listen=localhost:8082", null, null)]
+    [InlineData("schemas.listen=*:8081 health.listen=localhost:8081", null, null)]
+    [InlineData("health.listen=localhost:8081", null, "localhost:8081")]
+    [InlineData("", "{'schemas':{'listen':'*:8081'},'health':{'listen':'localhost:8081'}}", null)]
+    public void A_port_that_the_operator_gives_twice_is_a_mistake(string flags, string? file, string? variable) =>
         Assert.Contains(
-            "are both on port 8082",
-            $"{Assert.Single(Load("schemas.listen=*:8082 health.listen=localhost:8082").Problems)}",
+            "are both on port 808",
+            $"{Assert.Single(Load(flags, file, variable).Problems)}",
             StringComparison.Ordinal
         );
 

@@ -32,6 +32,7 @@ internal static class OptionsLoader
 
         surroundings ??= Surroundings.None;
         AddSource(source => file?.Read(source, problems));
+        var placesInFile = settings.Select(s => s.Source).ToHashSet();
         AddSource(source => ReadEnvironment(environment, source, warnings));
         AddSource(source => ReadFlags(flags, source, problems));
         // Weaker than all of ours.
@@ -87,8 +88,7 @@ internal static class OptionsLoader
         // A configuration from before there was an admin API or a registry may use their ports for something else.
         foreach (var (name, enabled, listen) in new[] { ("admin API", AdminKeys.Enabled, AdminKeys.Listen), ("schema registry", SchemaKeys.Enabled, SchemaKeys.Listen) })
         {
-            // The image and the chart set the registry's address for their users, with the default port.
-            var isChosen = holds.ContainsKey(listen) && (listen == AdminKeys.Listen || new OptionValues(values).Get(listen).Port != listen.Default.Port);
+            var isChosen = holds.TryGetValue(listen, out var given) && !MayBePreset(given);
             if (!holds.ContainsKey(enabled) && !isChosen && OptionRules.OtherUserOfPort(new OptionValues(values), listen) is { } user)
             {
                 Take(new OptionSetting(enabled, "false", $"default while {user} has its port"));
@@ -114,6 +114,12 @@ internal static class OptionsLoader
             problems,
             warnings,
             options);
+
+        // The chart gives the registry this address in a variable, and the image in a file that has no other use for the port.
+        bool MayBePreset(OptionSetting setting) => setting.Key == SchemaKeys.Listen && setting.Text == "*:8081"
+            && (placesInFile.Contains(setting.Source)
+                ? OptionRules.OtherUserOfPort(new(values.Where(v => holds.TryGetValue(v.Key, out var s) && placesInFile.Contains(s.Source)).ToDictionary()), SchemaKeys.Listen) is null
+                : setting.Source.StartsWith("environment", StringComparison.Ordinal));
 
         // Within one source, a key's present name beats an earlier one.
         void AddSource(Action<List<OptionSetting>> read)
