@@ -113,6 +113,50 @@ public sealed class WholeRegistryTests
     }
 
     [Fact]
+    public async Task A_node_whose_registry_is_off_serves_no_schemas_in_its_admin_API()
+    {
+        // A socket that is only bound keeps its port from others, and lets the broker listen.
+        using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var broker = await FlyMQBroker.StartAsync(
+            SharedRegistry.OptionsOf(
+                "schemas.enabled=false",
+                "admin.enabled=true",
+                $"admin.listen={port.LocalEndPoint}",
+                "security.admin_password=a-secret"
+            )
+        );
+        using var api = new RecordsClient($"{port.LocalEndPoint}", "admin:a-secret");
+        await api.CreateAsync("t");
+        await api.WriteAsync("t", RecordsClient.Framed(1, 2));
+        const string off = "The schema registry of this node is off (schemas.enabled).";
+        const string schema = """{"schema":"\"int\""}""";
+
+        foreach (
+            var (line, body) in new (string, string?)[]
+            {
+                ("POST subjects/s/versions", schema),
+                ("POST subjects/s/check", schema),
+                ("POST subjects/s/import", schema[..^1] + ""","type":"AVRO","id":1,"version":1}"""),
+                ("PATCH schema-settings", """{"mode":"READONLY"}"""),
+                ("GET schema-settings", null),
+                ("GET subjects", null),
+                ("GET schemas", null),
+                ("GET subjects/s/versions/1", null),
+                ("DELETE subjects/s", null),
+                ("POST topics/t/encode?value_subject=s", """{"records":[]}"""),
+            }
+        )
+        {
+            var content = body is null ? null : new StringContent(body, null, "application/json");
+            var answer = await api.SendAsync(new HttpMethod(line.Split(' ')[0]), line.Split(' ')[1], content);
+            Assert.Equal((line, 409, off), (line, (int?)answer["status"], (string?)answer["detail"]));
+        }
+
+        Assert.Equal($"It has the schema 1. {off}", (string?)Assert.Single(await api.ReadAsync("t"))["value_error"]);
+    }
+
+    [Fact]
     public async Task With_TLS_it_shows_the_certificate_of_the_broker()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -90,6 +90,13 @@ internal sealed class RecordDecoder(AdminCall call)
 
     private Found? Find(SchemaId named, out string? error)
     {
+        // The id may be that of another registry.
+        if (!call.HasRegistry)
+        {
+            error = $"It has the schema {named}. {AdminCall.RegistryIsOff}";
+            return null;
+        }
+
         var (image, rights) = (call.Image.Schemas, call.RegistryCaller.Rights);
         var ids = image.IdsOf(named).ToList();
         if (ids.Count == 0)

@@ -157,7 +157,7 @@ internal sealed class RecordEncoder(AdminCall call)
         }
 
         call.Require(AclOperation.Describe, SubjectNames.ResourceOf(subject));
-        var image = call.Image.Schemas;
+        var image = call.Registry.Store.Image;
         var quoted = SchemaException.Quote(subject);
         var version = image.SubjectOf(subject).Live.LastOrDefault(live => live.Number == (number ?? live.Number))
             ?? throw ApiException.Of(

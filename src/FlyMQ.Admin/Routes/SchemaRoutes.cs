@@ -157,7 +157,7 @@ internal static class SchemaRoutes
     internal static async Task<SchemaImage> ImageAsync(AdminCall call)
     {
         await call.CatchUpAsync();
-        return call.Image.Schemas;
+        return call.Registry.Store.Image;
     }
 
     private static async Task<SchemaImage> ImageWithSubjectAsync(AdminCall call) =>

@@ -18,14 +18,17 @@ using Microsoft.AspNetCore.Http.Features;
 namespace FlyMQ.Admin.Routing;
 
 /// <summary>One request as its route sees it: its parameters, its user's rights, and the way to the nodes.</summary>
+/// <param name="registry">Null if it is switched off.</param>
 internal sealed class AdminCall(
     HttpContext http,
     AdminConnection connection,
     AdminCluster cluster,
     IReadOnlyList<IAdminEndpoint> audit,
-    Lazy<RegistryServices> registry
+    Lazy<RegistryServices>? registry
 )
 {
+    public const string RegistryIsOff = "The schema registry of this node is off (schemas.enabled).";
+
     public HttpContext Http => http;
 
     public AdminCluster Cluster => cluster;
@@ -42,7 +45,11 @@ internal sealed class AdminCall(
 
     public KafkaRequests Kafka => field ??= new KafkaRequests(cluster, Caller, Aborted);
 
-    public RegistryServices Registry => registry.Value;
+    public bool HasRegistry => registry is not null;
+
+    /// <exception cref="ApiException">It is switched off.</exception>
+    public RegistryServices Registry =>
+        registry?.Value ?? throw new ApiException(new HttpProblem(StatusCodes.Status409Conflict, RegistryIsOff));
 
     public RegistryCaller RegistryCaller =>
         new(new RegistryRights(connection.Client, Route), Aborted) { IsDryRun = DryRun };

@@ -30,7 +30,7 @@ internal sealed class AdminRouter : IDisposable
 
     private readonly AdminCluster _cluster;
     private readonly IReadOnlyList<IAdminEndpoint> _audit;
-    private readonly Lazy<RegistryServices> _registry;
+    private readonly Lazy<RegistryServices>? _registry;
     private readonly ServiceProvider _services;
     private readonly RequestDelegate _pipeline;
 
@@ -39,7 +39,7 @@ internal sealed class AdminRouter : IDisposable
         Action<IEndpointRouteBuilder> map,
         AdminCluster cluster,
         IReadOnlyList<IAdminEndpoint> audit,
-        Lazy<RegistryServices> registry,
+        Lazy<RegistryServices>? registry,
         ILoggerFactory loggers
     )
     {

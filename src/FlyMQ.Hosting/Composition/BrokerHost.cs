@@ -301,7 +301,7 @@ internal sealed class BrokerHost : IRunningBroker
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         var registryParts = RegistryPartsOf(options, handles, time);
         var registry = new Lazy<RegistryServices>(() => new(registryParts));
-        _admin = AdminOf(options, watch, registry, codecs, time, loggers);
+        _admin = AdminOf(options, watch, options.Schemas.Enabled ? registry : null, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
         await _broker.StartAsync(cancellation);
         _admin?.Open();
@@ -338,7 +338,7 @@ internal sealed class BrokerHost : IRunningBroker
         }
     }
 
-    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices> registry, CodecCache codecs, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices>? registry, CodecCache codecs, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));

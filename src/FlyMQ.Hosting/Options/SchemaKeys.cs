@@ -22,7 +22,7 @@ internal static class SchemaKeys
         "enabled",
         OptionTypes.Boolean,
         true,
-        "Whether this node opens the port of the registry. It keeps the schemas either way, and its admin API serves them."
+        "Whether this node serves schemas, on the port of the registry and in its admin API. It keeps them either way, and checks the records of topics that ask for it."
     );
 
     public static readonly OptionKey<ListenAddress> Listen = Section.Key(

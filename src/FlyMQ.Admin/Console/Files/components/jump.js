@@ -68,7 +68,10 @@ async function findPlaces(q) {
     .filter(({ label }) => label.toLowerCase().includes(q.toLowerCase()))
     .map(({ symbol, label, name }) => ({ symbol, label, parts: [name] }));
   if (!q) return pages;
-  const [topics, groups, subjects] = await Promise.all(['topics', 'groups', 'subjects'].map((list) => get(list, { q, limit: 6 })));
+  const find = (list) => get(list, { q, limit: 6 });
+  // A node whose schema registry is off answers 409.
+  const orNone = (error) => (error.status === 409 ? { items: [] } : Promise.reject(error));
+  const [topics, groups, subjects] = await Promise.all([find('topics'), find('groups'), find('subjects').catch(orNone)]);
   return [
     ...pages,
     ...topics.items.map(({ name }) => ({ symbol: 'layer-group', label: name, kind: 'Topic', parts: ['topics', name] })),
