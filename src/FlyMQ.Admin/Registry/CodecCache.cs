@@ -24,6 +24,9 @@ internal sealed class CodecCache(MemoryGuard guard, long maxBytes)
     private readonly LinkedList<Entry> _entries = [];
     private long _bytes;
 
+    // Those that are too large to be kept, for as long as somebody uses them. Guarded by the lock of parsing.
+    private readonly Dictionary<Guid, WeakReference<ValueCodec>> _oversized = [];
+
     /// <param name="id">That of a schema in the image.</param>
     /// <param name="steps">The work of parsing it; 0 if it was kept.</param>
     /// <exception cref="NoMemoryException">The node has no memory to parse it now.</exception>
@@ -42,6 +45,11 @@ internal sealed class CodecCache(MemoryGuard guard, long maxBytes)
             if (Find(schema.Fingerprint) is { } parsedMeanwhile)
             {
                 return parsedMeanwhile;
+            }
+
+            if (_oversized.TryGetValue(schema.Fingerprint, out var weak) && weak.TryGetTarget(out var used))
+            {
+                return used;
             }
 
             var entry = Parse(image, schema);
@@ -100,6 +108,12 @@ internal sealed class CodecCache(MemoryGuard guard, long maxBytes)
     {
         if (entry.Bytes > maxBytes)
         {
+            foreach (var (collected, _) in _oversized.Where(one => !one.Value.TryGetTarget(out _)))
+            {
+                _oversized.Remove(collected);
+            }
+
+            _oversized[entry.Fingerprint] = new(entry.Codec);
             return;
         }
 

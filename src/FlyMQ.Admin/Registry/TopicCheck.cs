@@ -20,7 +20,9 @@ internal sealed class TopicCheck(
     private readonly Part? _keys = asked.Keys is { } keys ? new Part(isKey: true, keys) : null;
     private readonly Part? _values = asked.Values is { } values ? new Part(isKey: false, values) : null;
     private ValueWork? _work;
-    private long _parsingSteps;
+
+    // The steps of parsing, and those of earlier batches.
+    private long _otherSteps;
 
     public bool OpensRecords => asked.OpensRecords;
 
@@ -32,15 +34,23 @@ internal sealed class TopicCheck(
 
     public bool IsInDoubt { get; private set; }
 
-    public long Steps => _parsingSteps + (_work?.Spent ?? 0);
+    public long Steps => _otherSteps + (_work?.Spent ?? 0);
 
     public string? ProblemOf(in SchemaId key, in SchemaId value) =>
         (_keys is null || _keys.HasPassed(key) ? null : ProblemOfId(_keys, key, name: null))
         ?? (_values is null || _values.HasPassed(value) ? null : ProblemOfId(_values, value, name: null));
 
-    public string? ProblemOf(in Record record) => ProblemOf(_keys, record) ?? ProblemOf(_values, record);
+    public string? ProblemOf(in Record record, long lastStep) =>
+        ProblemOf(_keys, record, lastStep) ?? ProblemOf(_values, record, lastStep);
 
-    private string? ProblemOf(Part? part, in Record record)
+    public void EndBatch()
+    {
+        (_otherSteps, _work) = (Steps, null);
+        _keys?.Codec = null;
+        _values?.Codec = null;
+    }
+
+    private string? ProblemOf(Part? part, in Record record, long lastStep)
     {
         var value = part is null ? default : EncodedValue.Of(record, part.IsKey);
         if (part is null || value.Id.Kind == SchemaIdKind.OfNull)
@@ -61,7 +71,8 @@ internal sealed class TopicCheck(
             {
                 // The schema may have been deleted since its id has passed.
                 var codec = CodecOf(part, value.Id) ?? throw new ValueException("at /: the schema is deleted");
-                codec.Check(value, _work ??= new ValueWork());
+                (_work ??= new ValueWork()).Ceiling = lastStep - _otherSteps;
+                codec.Check(value, _work);
             }
 
             return null;
@@ -119,7 +130,7 @@ internal sealed class TopicCheck(
         }
 
         part.Codec = (id, codecs.Of(image, number, out var steps));
-        _parsingSteps += steps;
+        _otherSteps += steps;
         return part.Codec.Value.Codec;
     }
 

@@ -21,5 +21,9 @@ internal interface ISchemaCheck
     string? ProblemOf(in SchemaId key, in SchemaId value);
 
     /// <summary>For a check that does. Null if the record may be appended.</summary>
-    string? ProblemOf(in Records.Record record);
+    /// <param name="lastStep">The check gives up within the record when <see cref="Steps"/> passes this.</param>
+    string? ProblemOf(in Records.Record record, long lastStep);
+
+    /// <summary>Gives back the memory of those checks. Nothing counts it while the request waits.</summary>
+    void EndBatch();
 }

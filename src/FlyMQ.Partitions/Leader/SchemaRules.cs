@@ -36,9 +36,14 @@ internal static class SchemaRules
         }
 
         var fault = OpenedBatch.TryOpen(batch, header, (int)recordBytes + 1, out var opened);
-        using (opened)
+        try
         {
             return opened is null ? AppendVerdict.Refuse(fault) : CheckAll(opened, check, mayBeHeavy);
+        }
+        finally
+        {
+            opened?.Dispose();
+            check.EndBatch();
         }
     }
 
@@ -67,6 +72,7 @@ internal static class SchemaRules
         var records = opened.Records;
         for (var index = 0; errors.Count < MaxRecordErrors && records.MoveNext(); index++)
         {
+            var problem = check.ProblemOf(records.Current, end);
             if (check.Steps > end)
             {
                 if (!mayBeHeavy && errors.Count == 0)
@@ -80,7 +86,7 @@ internal static class SchemaRules
                 break;
             }
 
-            if (check.ProblemOf(records.Current) is { } problem)
+            if (problem is not null)
             {
                 errors.Add(new RecordError(index, problem));
             }

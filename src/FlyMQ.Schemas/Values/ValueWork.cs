@@ -29,6 +29,9 @@ internal sealed class ValueWork
     /// <summary>The steps of all values so far.</summary>
     public long Spent { get; private set; }
 
+    /// <summary>A value also fails when <see cref="Spent"/> passes this. Set it before the value begins.</summary>
+    public long Ceiling { get; set; } = long.MaxValue;
+
     /// <summary>Has the JSON of the value that was decoded last.</summary>
     public JsonOutput Output => field ??= new JsonOutput(this);
 
@@ -39,7 +42,7 @@ internal sealed class ValueWork
     public void Begin(int bytes)
     {
         _path.Clear();
-        _end = Spent + Math.Min(MaxSteps, StepsOfValue + ((long)StepsOfByte * bytes));
+        _end = Math.Min(Ceiling, Spent + Math.Min(MaxSteps, StepsOfValue + ((long)StepsOfByte * bytes)));
     }
 
     public void Spend(long steps = 1)

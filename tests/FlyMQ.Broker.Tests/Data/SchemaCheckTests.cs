@@ -113,10 +113,12 @@ public sealed class SchemaCheckTests(ProduceWorkTests.StoredBroker broker)
 
         public string? ProblemOf(in SchemaId key, in SchemaId value) => (IsInDoubt = !IsCurrent) ? "unknown" : null;
 
-        public string? ProblemOf(in Records.Record record)
+        public string? ProblemOf(in Records.Record record, long lastStep)
         {
             Threads.Add(Thread.CurrentThread.Name);
-            return ProblemOf(default, default);
+            return ProblemOf(key: default, value: default);
         }
+
+        public void EndBatch() { }
     }
 }
