@@ -160,13 +160,13 @@ public sealed class StateTests
         );
 
         var refusal = await Assert.ThrowsAsync<RegistryError>(() =>
-            store.ChangeAsync(_ => Task.FromResult(change), CancellationToken.None)
+            store.ChangeAsync("a", _ => Task.FromResult(change), CancellationToken.None)
         );
 
         Assert.Contains("flymq-cli cluster finalize", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(1, quorum.CommitIndex);
         await quorum.ProposeAsync(new FinalizeMetadataVersion(NextId(), MetadataVersions.Latest));
-        Assert.Equal(1, await store.ChangeAsync(_ => Task.FromResult(change), CancellationToken.None));
+        Assert.Equal(1, await store.ChangeAsync("a", _ => Task.FromResult(change), CancellationToken.None));
     }
 
     [Fact]

@@ -6,6 +6,8 @@ using FlyMQ.Broker.Limits;
 using FlyMQ.Schemas;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace FlyMQ.Admin.Api;
 
@@ -24,6 +26,9 @@ internal sealed class RegistryApi(
     /// <summary>Clients give up after as long. It also bounds how long a slow one keeps a turn.</summary>
     private static readonly TimeSpan RequestTime = TimeSpan.FromSeconds(60);
 
+    /// <summary>A client that hangs within a large body or answer loses its turn after seconds.</summary>
+    private static readonly MinDataRate LeastRate = new(bytesPerSecond: 64 << 10, TimeSpan.FromSeconds(5));
+
     // Built for the first request.
     private readonly Lazy<RegistryRouter> _router = new(() => new RegistryRouter(registry.Value));
 
@@ -41,6 +46,8 @@ internal sealed class RegistryApi(
     public async Task AnswerAsync(HttpContext context)
     {
         var connection = context.Features.GetRequiredFeature<AdminConnection>();
+        context.Features.GetRequiredFeature<IHttpMinRequestBodyDataRateFeature>().MinDataRate = LeastRate;
+        context.Features.GetRequiredFeature<IHttpMinResponseDataRateFeature>().MinDataRate = LeastRate;
         connection.Set(isAsking: true);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         limit.CancelAfter(RequestTime);
@@ -119,7 +126,7 @@ internal sealed class RegistryApi(
                 StatusCodes.Status503ServiceUnavailable,
                 $"{error.Message} Try again later."
             ),
-            BadHttpRequestException bad => new RegistryError(bad.StatusCode, bad.Message),
+            Microsoft.AspNetCore.Http.BadHttpRequestException bad => new RegistryError(bad.StatusCode, bad.Message),
             OperationCanceledException => new RegistryError(
                 RegistryError.Timeout,
                 "The request has timed out. A change may still take effect."

@@ -95,22 +95,13 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
             )
             .MaxBy(version => (!version.IsDeleted, version.Number));
 
-    /// <summary>The reasons why it may not follow some versions. It is parsed from its stored form, so that nothing is stored that cannot be read again.</summary>
-    /// <param name="versions">The oldest first.</param>
+    /// <summary>The reasons why it may not follow a version. It is parsed from its stored form, so that nothing is stored that cannot be read again.</summary>
+    /// <param name="version">Null if the subject has none.</param>
     /// <exception cref="SchemaException">It is past a limit as it is printed, or a comparison is.</exception>
-    public IReadOnlyList<string> ProblemsAfter(
-        RegistrySettings settings,
-        IEnumerable<SchemaVersion> versions,
-        CancellationToken cancellation
-    )
+    public IReadOnlyList<string> ProblemsAfter(RegistrySettings settings, SchemaVersion? version)
     {
-        var older = versions
-            .Reverse()
-            .Select(version =>
-            {
-                cancellation.ThrowIfCancellationRequested();
-                return (version.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[version.Id]));
-            });
+        SchemaVersion[] versions = version is null ? [] : [version];
+        var older = versions.Select(one => (one.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[one.Id])));
         return settings.Level.ProblemsOf(SchemaWork.Parse(settings.Image, Schema), older, OptionsOf(settings));
     }
 

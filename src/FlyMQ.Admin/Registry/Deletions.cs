@@ -75,7 +75,7 @@ internal sealed class Deletions(RegistryStore store)
     {
         await store.CurrentAsync(caller.Cancellation).ConfigureAwait(false);
         return await store
-            .ChangeAsync(image => Task.FromResult(Judge(image)), caller.Cancellation, caller.IsDryRun)
+            .ChangeAsync(name, image => Task.FromResult(Judge(image)), caller.Cancellation, caller.IsDryRun)
             .ConfigureAwait(false);
 
         RegistryChange<ImmutableArray<int>> Judge(SchemaImage image)

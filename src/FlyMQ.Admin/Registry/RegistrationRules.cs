@@ -71,6 +71,12 @@ internal static class RegistrationRules
 
         // Schemas of two formats can have one text, and so one MD5.
         schema = image.IsGuidTaken(schema) ? schema with { Guid = schema.Fingerprint } : schema;
+        if (image.IsGuidTaken(schema))
+        {
+            // The state machine would have it judged again for ever.
+            throw NotPermitted($"The guid {schema.Guid} belongs to another schema, which was imported with it.");
+        }
+
         return new RegisterSchema(
             id,
             SchemaBasis.Of(image, settings.Subject, maxBytes),

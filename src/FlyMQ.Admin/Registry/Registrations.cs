@@ -24,6 +24,7 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
             ? new(settings.Image, existing, IsNew: false)
             : await store
                 .ChangeAsync(
+                    settings.Subject,
                     now => JudgeAsync(caller, request, settings with { Image = now }),
                     caller.Cancellation,
                     caller.IsDryRun
@@ -134,22 +135,31 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         });
     }
 
-    private Task<IReadOnlyList<string>> ProblemsAsync(
+    /// <summary>Each comparison is a job of its own. A subject may have thousands of versions, and every producer that starts needs a job.</summary>
+    private async Task<IReadOnlyList<string>> ProblemsAsync(
         RegistryCaller caller,
         Candidate candidate,
         RegistrySettings settings,
         IEnumerable<SchemaVersion> older
     )
     {
-        var image = settings.Image;
-        var largest = (settings.Level.IsTransitive ? older : older.TakeLast(1)).Max(version =>
-            (long?)SchemaWork.TextBytesOf(image, image.Schemas[version.Id])
-        );
-        return work.RunAsync(
-            SchemaWork.TextBytesOf(image, candidate.Schema) + (largest ?? 0),
-            () => candidate.ProblemsAfter(settings, older, caller.Cancellation),
-            caller.Cancellation
-        );
+        var (image, own) = (settings.Image, SchemaWork.TextBytesOf(settings.Image, candidate.Schema));
+        // Without a version there is one job, which only reads the stored form.
+        foreach (var version in (settings.Level.IsTransitive ? older.Reverse() : older.TakeLast(1)).DefaultIfEmpty())
+        {
+            var problems = await work.RunAsync(
+                    own + (version is null ? 0 : SchemaWork.TextBytesOf(image, image.Schemas[version.Id])),
+                    () => candidate.ProblemsAfter(settings, version),
+                    caller.Cancellation
+                )
+                .ConfigureAwait(false);
+            if (problems.Count > 0)
+            {
+                return problems;
+            }
+        }
+
+        return [];
     }
 }
 

@@ -7,7 +7,9 @@ namespace FlyMQ.Admin.Registry;
 /// <summary>Finds the route of a request. It reads the path as it was sent, because a subject may have <c>%2F</c> in it.</summary>
 internal sealed class RegistryRouter
 {
-    private readonly SemaphoreSlim _largeTurns = new(LargeTurn.AtOnce);
+    // A request with a body may wait for the quorum in its turn. A consumer that asks for a known id must not wait with it.
+    private readonly SemaphoreSlim _turnsToRead = new(LargeTurn.AtOnce),
+        _turnsToSend = new(LargeTurn.AtOnce);
     private readonly RegistryRoute[] _routes;
 
     public RegistryRouter(RegistryServices registry)
@@ -45,7 +47,7 @@ internal sealed class RegistryRouter
                 );
         }
 
-        using var turn = new LargeTurn(_largeTurns);
+        using var turn = new LargeTurn(HttpMethods.IsGet(found.Method) ? _turnsToRead : _turnsToSend);
         await found
             .Answer(
                 new RegistryCall(

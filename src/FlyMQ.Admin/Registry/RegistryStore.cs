@@ -13,9 +13,7 @@ internal sealed class RegistryStore(RegistryParts parts)
     private static readonly TimeSpan BarrierTime = TimeSpan.FromSeconds(10);
 
     private readonly AuditedChanges _changes = new(parts.Metadata, parts.Audit);
-
-    // One node's changes take turns, so that they do not outdate each other.
-    private readonly SemaphoreSlim _changing = new(1);
+    private readonly SubjectTurns _turns = new();
 
     /// <summary>What this node knows now. Another node may know more.</summary>
     public SchemaImage Image => parts.Metadata.Image.Schemas;
@@ -49,44 +47,44 @@ internal sealed class RegistryStore(RegistryParts parts)
     }
 
     /// <summary>Judges a change and commits it. If another node's change comes first, it is judged again. Call it after <see cref="CurrentAsync"/>.</summary>
+    /// <param name="subject">Null for the global settings.</param>
     /// <param name="judge">Decides by an image. It throws to refuse.</param>
     /// <param name="cancellation">Abandons the wait, never a command that is proposed.</param>
     /// <param name="isDryRun">No command is proposed.</param>
     /// <exception cref="RegistryError">The change is refused, or its outcome is not known.</exception>
-    public async Task<T> ChangeAsync<T>(
+    public Task<T> ChangeAsync<T>(
+        string? subject,
         Func<SchemaImage, Task<RegistryChange<T>>> judge,
         CancellationToken cancellation,
         bool isDryRun = false
+    ) => _turns.RunAsync(subject ?? "", () => CommitAsync(judge, isDryRun, cancellation), cancellation);
+
+    private async Task<T> CommitAsync<T>(
+        Func<SchemaImage, Task<RegistryChange<T>>> judge,
+        bool isDryRun,
+        CancellationToken cancellation
     )
     {
-        await _changing.WaitAsync(cancellation).ConfigureAwait(false);
-        try
+        while (true)
         {
-            while (true)
+            cancellation.ThrowIfCancellationRequested();
+            var change = await judge(Image).ConfigureAwait(false);
+            if (change.Write is not var (command, happened))
             {
-                cancellation.ThrowIfCancellationRequested();
-                var change = await judge(Image).ConfigureAwait(false);
-                if (change.Write is not var (command, happened))
-                {
-                    return change.Answer(CommandResult.Ok);
-                }
-
-                RequireUpgraded();
-                var result = isDryRun
-                    ? CommandResult.Ok
-                    : await _changes
-                        .ProposeAsync(command, [happened], cancellation)
-                        .AsTask()
-                        .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-                if (result.Error != SchemaCommand.Outdated)
-                {
-                    return result.IsOk ? change.Answer(result) : throw ErrorOf(result);
-                }
+                return change.Answer(CommandResult.Ok);
             }
-        }
-        finally
-        {
-            _changing.Release();
+
+            RequireUpgraded();
+            var result = isDryRun
+                ? CommandResult.Ok
+                : await _changes
+                    .ProposeAsync(command, [happened], cancellation)
+                    .AsTask()
+                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            if (result.Error != SchemaCommand.Outdated)
+            {
+                return result.IsOk ? change.Answer(result) : throw ErrorOf(result);
+            }
         }
     }
 
