@@ -90,6 +90,20 @@ public sealed class GuardTests
         Assert.Equal("The schemas are too complex to be compared.", error.Message);
     }
 
+    [Fact]
+    public void A_comparison_pays_for_the_values_that_it_steps_over()
+    {
+        var branches = string.Concat(Enumerable.Repeat("{'type':'integer','enum':[null]},", 9000));
+        var reader = $"{{'anyOf':[{branches}{{}}]}}";
+        var writer = $"{{'enum':[{string.Join(',', Enumerable.Range(0, 20_000))},null]}}";
+
+        var error = Assert.Throws<SchemaException>(() =>
+            Some.Problems(Some.Parse(SchemaFormat.Json, reader), Some.Parse(SchemaFormat.Json, writer))
+        );
+
+        Assert.Equal("The schemas are too complex to be compared.", error.Message);
+    }
+
     /// <summary>Whatever is accepted prints as a text that means the same, so a stored schema can always be read again.</summary>
     [Theory]
     [Trait("scaled", "schemas")]

@@ -27,6 +27,8 @@ internal sealed class EvaluatedRules(JsonInclusion inclusion, Budget budget, Sch
 
         foreach (var (i, written) in AlwaysApplying(writer).Index())
         {
+            // Each of the writer's schemas may be looked for among all of these.
+            budget.Spend(applying.Count / 64);
             var lacking = ListedBy(written, countsRest: i > 0 || above.Count > 0)
                 .FirstOrDefault(name => !sure.Contains(name))
                 ?? LackingOfContains(written.Own, applying)

@@ -34,6 +34,8 @@ internal sealed class KeywordRules(JsonInclusion inclusion, ComparisonOptions op
 
     private IEnumerable<Incompatibility?> OfValue(Keywords reader, Keywords writer, JsonTypes types, SchemaPath path)
     {
+        // The writer's values of other types are stepped over.
+        budget.Spend(reader.Values is null ? 0 : (writer.Values?.Count ?? 0) / 64);
         if (
             reader.Values is { } values
             && writer
