@@ -78,6 +78,35 @@ public sealed class CheckTests(SharedRegistry shared)
     }
 
     [Fact]
+    public async Task A_pattern_that_the_broker_cannot_match_is_named_before_any_record_is_refused()
+    {
+        const string letters = @"{'type':'string','pattern':'^\\p{L}+$'}",
+            json = "'schemaType':'JSON'",
+            obstacle =
+                @"The broker cannot match the pattern '^\p{L}+$', so a topic that checks payloads refuses each record that meets it.";
+        await _api.CreateAsync(_topic, 1, ChecksPayloads);
+
+        var refusal = await shared.Client.RegisterAsync($"{_topic}-value", letters, json);
+        var compared = await shared.Client.SendAsync(
+            $"POST /compatibility/subjects/{_topic}-value/versions",
+            RegistryClient.BodyOf(letters, json)
+        );
+        // The topic does not check its keys.
+        await RegisterAsync("-key", letters, json);
+        var check = await _api.SendAsync(
+            HttpMethod.Post,
+            $"subjects/{_topic}-key/check",
+            System.Net.Http.Json.JsonContent.Create(RegistryClient.BodyOf(letters))
+        );
+        var id = await RegisterAsync("-value", @"{'type':'string','pattern':'^[\\w-.]+@'}", json);
+
+        Assert.Equal((42201, 42201), (refusal.Code, compared.Code));
+        Assert.Contains(obstacle, refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith(obstacle, (string?)check["summary"], StringComparison.Ordinal);
+        Assert.Equal("offset 0", await SendAsync(BatchOf(CompressionType.None, Framed(id, [.. "\"a-b.c@\""u8]))));
+    }
+
+    [Fact]
     public async Task A_batch_that_is_much_work_is_checked_whole_and_one_that_is_too_much_is_refused()
     {
         var id = await RegisterAsync("-value", "{'type':'array','items':'null'}");

@@ -3,6 +3,7 @@ using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata.Patterns;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Schemas;
+using FlyMQ.Schemas.Json;
 using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Admin.Registry;
@@ -58,6 +59,12 @@ internal sealed class CodecCache(MemoryGuard guard, long maxBytes)
             return entry.Codec;
         }
     }
+
+    /// <summary>Why a check of payloads would refuse values that fit a schema; null if it would not. It parses, so it runs as <see cref="SchemaWork"/>.</summary>
+    public static string? ObstacleToChecking(SchemaImage image, StoredSchema schema) =>
+        ValueCodec.Of(SchemaWork.Parse(image, schema), PatternOf) is JsonCodec { UnknownPattern: { } pattern }
+            ? $"The broker cannot match the pattern {SchemaException.Quote(pattern)}, so a topic that checks payloads refuses each record that meets it."
+            : null;
 
     private static ValuePattern? PatternOf(string text)
     {

@@ -35,16 +35,34 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
     /// <summary>The reasons why a schema may not follow some versions of the subject; empty if it may.</summary>
     /// <param name="older">The oldest first.</param>
     /// <exception cref="SchemaException">The schema is not valid.</exception>
-    public Task<IReadOnlyList<string>> CheckAsync(
+    public async Task<IReadOnlyList<string>> CheckAsync(
         RegistryCaller caller,
         Candidate candidate,
         RegistrySettings settings,
         IEnumerable<SchemaVersion> older
-    ) =>
-        candidate.Flaw is { } flaw
-        && candidate.VersionIn(settings.Image, settings.Subject!, includesDeleted: false) is null
-            ? throw new SchemaException(flaw)
-            : ProblemsAsync(caller, candidate, settings, older);
+    )
+    {
+        if (candidate.VersionIn(settings.Image, settings.Subject!, includesDeleted: false) is null)
+        {
+            await (
+                candidate.Flaw is { } flaw
+                    ? throw new SchemaException(flaw)
+                    : RequireCheckableAsync(caller, candidate, settings)
+            ).ConfigureAwait(false);
+        }
+
+        return await ProblemsAsync(caller, candidate, settings, older).ConfigureAwait(false);
+    }
+
+    /// <summary>Why a check of payloads would refuse values that fit a schema; null if it would not.</summary>
+    public Task<string?> ObstacleToCheckingAsync(RegistryCaller caller, Candidate candidate, SchemaImage image) =>
+        candidate.Schema.Format != (byte)SchemaFormat.Json
+            ? Task.FromResult<string?>(null)
+            : work.RunAsync(
+                SchemaWork.TextBytesOf(image, candidate.Schema),
+                () => CodecCache.ObstacleToChecking(image, candidate.Schema),
+                caller.Cancellation
+            );
 
     /// <summary>Parses the schema of a request.</summary>
     /// <exception cref="RegistryError">A reference is missing, or hidden from the caller.</exception>
@@ -110,6 +128,10 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         {
             caller.Rights.RequireAlterOnCluster();
         }
+        else
+        {
+            await RequireCheckableAsync(caller, candidate, settings).ConfigureAwait(false);
+        }
 
         var older = command.ImportedId is null ? image.SubjectOf(settings.Subject!).Live : [];
         if (await ProblemsAsync(caller, candidate, settings, older).ConfigureAwait(false) is [_, ..] problems)
@@ -133,6 +155,18 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
                 IsNew: true
             );
         });
+    }
+
+    /// <summary>Otherwise a producer would learn of it from its first refused record.</summary>
+    private async Task RequireCheckableAsync(RegistryCaller caller, Candidate candidate, RegistrySettings settings)
+    {
+        if (
+            store.ChecksPayloadsOf(settings.Subject!)
+            && await ObstacleToCheckingAsync(caller, candidate, settings.Image).ConfigureAwait(false) is { } obstacle
+        )
+        {
+            throw new SchemaException($"{obstacle} Change it, or switch off flymq.schema.validation.payload.");
+        }
     }
 
     /// <summary>Each comparison is a job of its own. A subject may have thousands of versions, and every producer that starts needs a job.</summary>

@@ -1,7 +1,9 @@
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Admin.Registry;
@@ -19,6 +21,13 @@ internal sealed class RegistryStore(RegistryParts parts)
     public SchemaImage Image => parts.Metadata.Image.Schemas;
 
     public long MaxBytes => parts.MaxBytes;
+
+    /// <summary>Whether a subject is that of a topic's keys or values, and the topic has those checked against their schemas.</summary>
+    public bool ChecksPayloadsOf(string subject) =>
+        parts.Metadata.Image.TopicOrNull(SubjectNames.ResourceOf(subject).Name) is { } topic
+        && SchemaConfigs.Of(topic) is { ChecksPayloads: true } asked
+        && (subject.EndsWith("-key", StringComparison.Ordinal) ? asked.Keys : asked.Values)
+            == SubjectStrategy.TopicNameStrategy;
 
     /// <summary>An image with all that any node has acknowledged before the call.</summary>
     /// <exception cref="RegistryError">The quorum has no leader.</exception>

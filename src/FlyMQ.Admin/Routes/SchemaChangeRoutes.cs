@@ -65,7 +65,8 @@ internal static class SchemaChangeRoutes
             () => SchemaDiffs.Of(latest, candidate.Schema),
             call.Aborted
         );
-        return new SchemaCheck(problems.Count == 0, summary, problems, diff);
+        var obstacle = await registrations.ObstacleToCheckingAsync(caller, candidate, image);
+        return new SchemaCheck(problems.Count == 0, $"{summary} {obstacle}".TrimEnd(), problems, diff);
     }
 
     internal static async Task<RegisteredSchema> RegisterAsync(AdminCall call, NewSchema body)

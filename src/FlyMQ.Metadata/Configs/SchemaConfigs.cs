@@ -39,6 +39,10 @@ internal static class SchemaConfigs
             Enum.Parse<SubjectStrategy>(valueOf(Strategy(part))[Package.Length..]);
     }
 
+    /// <summary>Null for a topic that asks for no check. These keys have no default in a broker's configuration.</summary>
+    public static SchemaValidation? Of(TopicImage topic) =>
+        Read(name => topic.Configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default!);
+
     /// <summary>A leader of an earlier release would check nothing. Null if these keys may be set.</summary>
     public static string? Lacking(ClusterImage image, IEnumerable<string> set) =>
         set.FirstOrDefault(name => Array.Exists(Keys, key => key.Name == name)) is { } found

@@ -175,8 +175,8 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
         do
         {
             var read = ReadOfClass();
-            // In RE2 a hyphen after a class, as in [\w-.], stands for itself.
-            if (Rest is ['-', not ']', ..] && (!isRe2 || (read is [var (one, same)] && one == same)) && Skip("-"))
+            // In RE2 and in JavaScript a hyphen after a class, as in [\w-.], stands for itself.
+            if (Rest is ['-', not ']', ..] && (!(isRe2 || isSearch) || (read is [var (one, same)] && one == same)) && Skip("-"))
             {
                 read = (read, ReadOfClass()) is ([var (first, sameFirst)], [var (last, sameLast)]) && first == sameFirst && last == sameLast && first <= last ? [(first, last)] : throw Refusal();
             }

@@ -32,6 +32,9 @@ internal sealed class JsonCodec : ValueCodec
         }
     }
 
+    /// <summary>The first pattern for which a check refuses every value that meets it; null if there is none.</summary>
+    public string? UnknownPattern => _patterns.FirstOrDefault(pattern => pattern.Value is null).Key;
+
     public override bool IsOfStrings => _root.Own?.Types == JsonTypes.String;
 
     public override ReadOnlySpan<byte> Decode(EncodedValue value, ValueWork work)
