@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Browser;
+using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Cluster;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Schemas.Tests;
@@ -101,6 +102,30 @@ public sealed class ValuesOfProcess
             Assert.True(answer["records"] is not null, $"{answer}\n{json}");
             return answer["error"] is null ? Convert.FromBase64String((string)answer["records"]![0]!["value"]!) : null;
         }
+    }
+
+    [Fact]
+    public async Task The_producer_of_Java_shows_why_a_record_is_refused_and_goes_on()
+    {
+        SuiteEnvironment.OnlyFlyMQ();
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings { FlyMQ = ConsoleTab.Flags });
+        using var registry = new RegistryClient($"http://127.0.0.1:{broker.SchemaPort}");
+        using var api = new RecordsClient($"127.0.0.1:{broker.AdminPort}", Login);
+        var id = (await registry.RegisterAsync("orders-value", RegistryClient.RecordOf("Order", "n"))).Id;
+        await api.CreateAsync("orders", 1, ChecksPayloads);
+        await using var java = new HelperClient(broker.Address, JavaHelper.Start);
+        await using var producer = await java.OpenProducerAsync(new ProducerSettings { Idempotent = true });
+
+        await producer.SendAsync("orders", [new(null, Framed(id, 2))]);
+        var refusal = await Assert.ThrowsAsync<ClientError>(() => producer.SendAsync("orders", [new(null, Framed(id))]));
+        await producer.SendAsync("orders", [new(null, Framed(id, 4))]);
+
+        Assert.Contains(
+            $"The value does not fit the schema {id} at /n: the bytes end too early.",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(["""{"n":1}""", """{"n":2}"""], (await api.ReadAsync("orders")).Select(r => (string?)r["value_json"]));
     }
 
     [Fact]
