@@ -1,10 +1,13 @@
 using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Admin.Registry;
+using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Metadata;
 using FlyMQ.Schemas;
 using FlyMQ.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Registry.Tests;
 
@@ -35,6 +38,21 @@ public sealed class SlowRequestTests
 
         await Task.WhenAll(first, other);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => check);
+    }
+
+    [Fact]
+    public async Task A_schema_that_finds_no_memory_gives_up_the_turn_within_a_second()
+    {
+        var node = new SmallNode();
+        using var guard = new MemoryGuard(256 << 20, node, node, NullLogger.Instance);
+        var work = new SchemaWork(guard);
+        var large = work.RunAsync(SchemaLimits.MaxBytes, () => "large", CancellationToken.None);
+        var small = work.RunAsync(100, () => "small", CancellationToken.None);
+
+        node.Seconds = 1;
+
+        Assert.Equal("small", await small.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Assert.ThrowsAsync<NoMemoryException>(() => large);
     }
 
     [Fact]
@@ -100,5 +118,17 @@ public sealed class SlowRequestTests
                 }
             }
         }
+    }
+
+    /// <summary>Its clock stands still, and its timers run.</summary>
+    private sealed class SmallNode : TimeProvider, IProcessMemory
+    {
+        public volatile int Seconds;
+
+        public long UsedBytes => 100 << 20;
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
+
+        public void GiveBack() { }
     }
 }

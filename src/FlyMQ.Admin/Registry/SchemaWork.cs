@@ -35,7 +35,7 @@ internal sealed class SchemaWork(MemoryGuard guard)
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            using var claim = await guard.ClaimAsync(BytesFor(textBytes), cancellation).ConfigureAwait(false);
+            using var claim = await guard.ClaimSoonAsync(BytesFor(textBytes), cancellation).ConfigureAwait(false);
             T result = default!;
             await OwnThread
                 .Start(() => result = job(), TaskScheduler.Default, TaskCreationOptions.RunContinuationsAsynchronously)
