@@ -22,6 +22,8 @@ internal sealed class Budget
 
     private Budget(string refusal, int maxTokens) => (_refusal, _maxTokens) = (refusal, maxTokens);
 
+    public long Spent => Steps - _left;
+
     public static Budget ToParse(int maxTokens = MaxTokens) => new("The schema is too complex to be read.", maxTokens);
 
     public static Budget ToCompare() => new("The schemas are too complex to be compared.", maxTokens: 0);

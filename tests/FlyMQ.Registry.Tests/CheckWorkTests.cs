@@ -4,11 +4,12 @@ using FlyMQ.Partitions.Leader;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Schemas;
+using FlyMQ.Schemas.Json;
 using static FlyMQ.Compatibility.Schemas.RecordsClient;
 
 namespace FlyMQ.Registry.Tests;
 
-/// <summary>The time and the memory that checks of payloads take. One test measures the heap, so no other runs beside them.</summary>
+/// <summary>The time and the memory that comparisons and checks of payloads take. Some tests measure the heap, so no other runs beside them.</summary>
 [CollectionDefinition(DisableParallelization = true)]
 [Collection(typeof(CheckWorkTests))]
 public sealed class CheckWorkTests
@@ -57,6 +58,24 @@ public sealed class CheckWorkTests
         var id = _registry.Register("t-value", SchemaFormat.Avro, "'int'");
 
         Assert.Same(_keepsNothing.Of(_registry.Image, id, out _), _keepsNothing.Of(_registry.Image, id, out _));
+    }
+
+    [Fact]
+    public void A_comparison_of_two_small_schemas_holds_little_memory()
+    {
+        static Subschema Choice(string branch) =>
+            (
+                (JsonSchema)ParsedSchema.Parse(
+                    new(SchemaFormat.Json, $$"""{"anyOf":[{{string.Concat(Enumerable.Repeat(branch, 500))}}{}]}""")
+                )
+            ).Root;
+        var inclusion = new JsonInclusion(new((_, _) => null), Budget.ToCompare());
+        var before = GC.GetTotalMemory(forceFullCollection: true);
+
+        Assert.Null(inclusion.ProblemOf(Choice("""{"maximum":1},"""), Choice("{},"), SchemaPath.Root));
+
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, 12 << 20);
+        GC.KeepAlive(inclusion);
     }
 
     private static ErrorCode Check(TopicCheck check, byte[] value, bool mayBeHeavy)

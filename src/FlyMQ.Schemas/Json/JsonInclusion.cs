@@ -8,6 +8,9 @@ internal sealed class JsonInclusion
 {
     private const int MaxDepth = 512;
 
+    /// <summary>A pair that takes fewer steps is compared again when it is needed. Two short lists of branches have a million such pairs.</summary>
+    private const int StepsWorthKeeping = 32;
+
     private static readonly JsonTypes[] SingleTypes =
     [
         JsonTypes.Null,
@@ -27,6 +30,9 @@ internal sealed class JsonInclusion
     private readonly Dictionary<Pair, Incompatibility?> _known = [];
     private readonly List<Pair> _accepted = [];
     private int _depth;
+
+    // The steps that remembered pairs have taken, each without those of the remembered ones within it.
+    private long _keptSteps;
 
     public JsonInclusion(ComparisonOptions options, Budget budget) =>
         (_budget, _rules) = (budget, new KeywordRules(this, options, budget));
@@ -54,16 +60,28 @@ internal sealed class JsonInclusion
             throw _budget.Exhausted();
         }
 
-        var before = _accepted.Count;
+        var (before, began) = (_accepted.Count, _budget.Spent - _keptSteps);
         _known[pair] = null;
-        _accepted.Add(pair);
         var problem = Compare(pair, path);
         _depth--;
         if (problem is not null)
         {
             _accepted[before..].ForEach(assumed => _known.Remove(assumed));
             _accepted.RemoveRange(before, _accepted.Count - before);
-            _known[pair] = problem;
+        }
+
+        var steps = _budget.Spent - _keptSteps - began;
+        if (steps < StepsWorthKeeping)
+        {
+            _known.Remove(pair);
+            return problem;
+        }
+
+        _keptSteps += steps;
+        _known[pair] = problem;
+        if (problem is null)
+        {
+            _accepted.Add(pair);
         }
 
         return problem;
