@@ -65,9 +65,10 @@ public sealed class CheckWorkTests
     {
         static Subschema Choice(string branch) =>
             (
-                (JsonSchema)ParsedSchema.Parse(
-                    new(SchemaFormat.Json, $$"""{"anyOf":[{{string.Concat(Enumerable.Repeat(branch, 500))}}{}]}""")
-                )
+                (JsonSchema)
+                    ParsedSchema.Parse(
+                        new(SchemaFormat.Json, $$"""{"anyOf":[{{string.Concat(Enumerable.Repeat(branch, 500))}}{}]}""")
+                    )
             ).Root;
         var inclusion = new JsonInclusion(new((_, _) => null), Budget.ToCompare());
         var before = GC.GetTotalMemory(forceFullCollection: true);

@@ -43,15 +43,16 @@ internal sealed class LocalRegistry
 
     /// <returns>The schema's id.</returns>
     public int Register(string subject, SchemaFormat format, string text) =>
-        (int)Commit(
-            new RegisterSchema(
-                Guid.NewGuid(),
-                SchemaBasis.Of(Image, subject, SchemaImage.PlentyBytes),
-                Image.SubjectOf(subject).Versions.Count + 1,
-                CandidateOf(format, text).Schema,
-                ImportedId: null
-            )
-        ).Value;
+        (int)
+            Commit(
+                new RegisterSchema(
+                    Guid.NewGuid(),
+                    SchemaBasis.Of(Image, subject, SchemaImage.PlentyBytes),
+                    Image.SubjectOf(subject).Versions.Count + 1,
+                    CandidateOf(format, text).Schema,
+                    ImportedId: null
+                )
+            ).Value;
 
     private CommandResult Commit(MetadataCommand command)
     {

@@ -80,7 +80,13 @@ public sealed class SlowRequestTests
             .With(2, other with { Guid = candidate.Schema.Fingerprint });
 
         var refusal = Assert.Throws<RegistryError>(() =>
-            RegistrationRules.CommandFor(Guid.NewGuid(), new(image, "s"), new(SchemaFormat.Avro, ""), candidate, 1 << 20)
+            RegistrationRules.CommandFor(
+                Guid.NewGuid(),
+                new(image, "s"),
+                new(SchemaFormat.Avro, ""),
+                candidate,
+                1 << 20
+            )
         );
 
         Assert.Equal(RegistryError.NotPermitted, refusal.Code);
@@ -106,7 +112,8 @@ public sealed class SlowRequestTests
         {
             var client = new TcpClient();
             await client.ConnectAsync(url.Host, url.Port);
-            var head = "POST /subjects/s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99999\r\n\r\n";
+            var head =
+                "POST /subjects/s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99999\r\n\r\n";
             await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head.PadRight(50_000)));
             return ReadAsync();
 

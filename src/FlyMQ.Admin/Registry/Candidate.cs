@@ -101,7 +101,9 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
     public IReadOnlyList<string> ProblemsAfter(RegistrySettings settings, SchemaVersion? version)
     {
         SchemaVersion[] versions = version is null ? [] : [version];
-        var older = versions.Select(one => (one.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[one.Id])));
+        var older = versions.Select(one =>
+            (one.Number, SchemaWork.Parse(settings.Image, settings.Image.Schemas[one.Id]))
+        );
         return settings.Level.ProblemsOf(SchemaWork.Parse(settings.Image, Schema), older, OptionsOf(settings));
     }
 

@@ -18,7 +18,12 @@ internal sealed class SettingChanges(RegistryStore store)
     {
         await store.CurrentAsync(caller.Cancellation).ConfigureAwait(false);
         return await store
-            .ChangeAsync(subject, image => Task.FromResult(Judge(new(image, subject))), caller.Cancellation, caller.IsDryRun)
+            .ChangeAsync(
+                subject,
+                image => Task.FromResult(Judge(new(image, subject))),
+                caller.Cancellation,
+                caller.IsDryRun
+            )
             .ConfigureAwait(false);
 
         RegistryChange<RegistrySettings> Judge(RegistrySettings settings)

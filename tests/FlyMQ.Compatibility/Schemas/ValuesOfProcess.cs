@@ -117,7 +117,9 @@ public sealed class ValuesOfProcess
         await using var producer = await java.OpenProducerAsync(new ProducerSettings { Idempotent = true });
 
         await producer.SendAsync("orders", [new(null, Framed(id, 2))]);
-        var refusal = await Assert.ThrowsAsync<ClientError>(() => producer.SendAsync("orders", [new(null, Framed(id))]));
+        var refusal = await Assert.ThrowsAsync<ClientError>(() =>
+            producer.SendAsync("orders", [new(null, Framed(id))])
+        );
         await producer.SendAsync("orders", [new(null, Framed(id, 4))]);
 
         Assert.Contains(
@@ -125,7 +127,10 @@ public sealed class ValuesOfProcess
             refusal.Message,
             StringComparison.Ordinal
         );
-        Assert.Equal(["""{"n":1}""", """{"n":2}"""], (await api.ReadAsync("orders")).Select(r => (string?)r["value_json"]));
+        Assert.Equal(
+            ["""{"n":1}""", """{"n":2}"""],
+            (await api.ReadAsync("orders")).Select(r => (string?)r["value_json"])
+        );
     }
 
     [Fact]

@@ -48,7 +48,10 @@ public sealed class LargeImageTests : IDisposable
                 .Range(0, configs)
                 .Chunk(30)
                 .Select(some => new AlterConfigs(Guid.NewGuid(), [.. some.Select(i => Set($"{i}", Text).Changes[0])])),
-            .. Enumerable.Range(0, rules).Chunk(30).Select(some => new CreateAcls(Guid.NewGuid(), [.. some.Select(RuleOf)])),
+            .. Enumerable
+                .Range(0, rules)
+                .Chunk(30)
+                .Select(some => new CreateAcls(Guid.NewGuid(), [.. some.Select(RuleOf)])),
         ];
         foreach (var command in commands)
         {

@@ -62,7 +62,10 @@ internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes)
             offset += piece.Bytes.Length;
         }
 
-        return first with { Bytes = whole };
+        return first with
+        {
+            Bytes = whole,
+        };
 
         Task<ImageAnswer> PieceAsync(int number) =>
             voter.AskAsync<Question, ImageAnswer>(Nodes.NodeApi.CopyImage, new Question(number), Timeout, cancellation);

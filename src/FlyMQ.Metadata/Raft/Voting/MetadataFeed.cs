@@ -12,7 +12,9 @@ internal sealed class MetadataFeed(VoterParts parts, RaftEngine engine)
     {
         QuorumWire.Serve<Question, FeedAnswer>(parts, NodeApi.FollowMetadata, OnFollowAsync);
         var pieces = new ImagePieces(parts.Applier);
-        QuorumWire.Serve<Question, ImageAnswer>(parts, NodeApi.CopyImage, (peer, asked) => new(pieces.Answer(peer, asked)));
+        QuorumWire.Serve<Question, ImageAnswer>(parts, NodeApi.CopyImage, (peer, asked) =>
+            new(pieces.Answer(peer, asked))
+        );
         QuorumWire.Serve<Question, StatusAnswer>(parts, NodeApi.QuorumStatus, (_, _) =>
             engine.LeaderId == parts.Options.NodeId
                 ? new(new StatusAnswer(engine.Progress.Status()))
