@@ -35,6 +35,7 @@ internal sealed class SchemaWork(MemoryGuard guard)
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
+            cancellation.ThrowIfCancellationRequested();
             using var claim = await guard.ClaimSoonAsync(BytesFor(textBytes), cancellation).ConfigureAwait(false);
             T result = default!;
             await OwnThread
