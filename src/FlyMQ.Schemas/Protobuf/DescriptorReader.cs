@@ -67,12 +67,21 @@ internal sealed class DescriptorReader(Budget budget)
 
         file.Imports.AddRange(optionImports);
         file.Edition = file.Syntax == ProtoFile.Editions ? file.Edition : null;
+        if (file.Edition is null or "2023" && HasVisibility(file))
+        {
+            throw new SchemaException("The descriptor has a local or exported type, which needs the edition 2024.");
+        }
+
         return file.Syntax is ProtoFile.Proto2 or ProtoFile.Proto3 || file.Edition is not null
             ? file
             : throw new SchemaException(
                 $"The descriptor has the syntax {Quote(file.Syntax)}, in a version that is not known."
             );
     }
+
+    private static bool HasVisibility(ProtoContainer container) =>
+        container.Enums.Exists(type => type.Visibility != ProtoVisibility.Unset)
+        || container.Messages.Exists(message => message.Visibility != ProtoVisibility.Unset || HasVisibility(message));
 
     // A declaration takes more memory than its few bytes suggest.
     private IEnumerable<WireField> FieldsOf(ReadOnlyMemory<byte> bytes)
