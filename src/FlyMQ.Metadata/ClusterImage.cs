@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata;
@@ -78,6 +79,9 @@ public sealed record ClusterImage
 
     /// <summary>The schema registry.</summary>
     internal SchemaImage Schemas { get; init; } = SchemaImage.Empty;
+
+    /// <summary>Null until a topic is tiered for the first time.</summary>
+    internal TierImage? Tiers { get; init; }
 
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 

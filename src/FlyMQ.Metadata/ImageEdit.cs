@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Metadata.Tiers;
 
 namespace FlyMQ.Metadata;
 
@@ -35,12 +37,14 @@ internal sealed class ImageEdit(ClusterImage image)
 
     public void Put(TopicImage topic)
     {
+        topic = WithPointers(topic);
         var previous = Image.TopicOrNull(topic.Id);
         _topics.Add(topic.Id);
         Image = Image with
         {
             Topics = Image.Topics.SetItem(topic.Name, topic),
             TopicsById = Image.TopicsById.SetItem(topic.Id, topic),
+            Tiers = topic.Pointers.IsEmpty ? Image.Tiers : Image.Tiers ?? new TierImage(),
             TopicByFoldedName = previous is null ? Image.TopicByFoldedName.SetItem(ClusterImage.Fold(topic.Name), topic.Name) : Image.TopicByFoldedName,
             PartitionCount = Image.PartitionCount + topic.Partitions.Length - (previous?.Partitions.Length ?? 0),
             ConfigBytes = Image.ConfigBytes + ImageLimits.SizeOf(topic) - (previous is null ? 0 : ImageLimits.SizeOf(previous)),
@@ -116,7 +120,18 @@ internal sealed class ImageEdit(ClusterImage image)
 
     public void SetSchemas(SchemaImage schemas) => Image = Image with { Schemas = schemas };
 
+    public void SetTiers(TierImage tiers) => Image = Image with { Tiers = tiers };
+
     public void Remember(Guid command, CommandResult result) => Image = Image with { Recent = Image.Recent.With(command, result) };
 
     public ClusterChange ToChange() => new() { Before = Before, After = Image, Topics = _topics, Brokers = _brokers, Configs = _configs };
+
+    // A partition has a pointer exactly while its topic is tiered, whichever command has created or configured it.
+    private TopicImage WithPointers(TopicImage topic)
+    {
+        var missing = (TieringConfigs.IsOn(topic.Configs) ? topic.Partitions.Length : 0) - topic.Pointers.Length;
+        return missing == 0 ? topic
+            : missing < 0 ? topic with { Pointers = [] }
+            : topic with { Pointers = [.. topic.Pointers, .. Enumerable.Repeat(new TierPointer(Image.Version, Image.Version), missing)] };
+    }
 }

@@ -23,6 +23,9 @@ public static class MetadataVersions
     /// <summary>The records of share groups (KIP-932), and the calls between their leaders and coordinators.</summary>
     internal const short ShareGroups = ComparedLogs;
 
+    /// <summary>The pointers and commands of tiered storage.</summary>
+    internal const short Tiering = ComparedLogs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = ComparedLogs;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Tiers;
 
 namespace FlyMQ.Metadata;
 
@@ -11,6 +12,12 @@ public sealed record TopicImage(
     ImmutableArray<PartitionImage> Partitions,
     ImmutableSortedDictionary<string, string> Configs)
 {
+    /// <summary>One for each partition if the topic is tiered, else none.</summary>
+    internal ImmutableArray<TierPointer> Pointers { get; init; } = [];
+
+    internal TierPointer? PointerOrNull(int partition) =>
+        (uint)partition < (uint)Pointers.Length ? Pointers[partition] : null;
+
     public PartitionImage? PartitionOrNull(int partition) =>
         (uint)partition < (uint)Partitions.Length ? Partitions[partition] : null;
 }

@@ -1,16 +1,18 @@
 using System.Buffers;
 using System.Net;
+using FlyMQ.Files;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Partitions.Tiers;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
-using FlyMQ.Files;
+using FlyMQ.Storage.Retention;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Partitions;
@@ -42,6 +44,7 @@ public sealed partial class Partition : ILogListener
     private volatile ReadView _view;
     private volatile PartitionRules _rules;
     private volatile ReplicaCounts _replicas = ReplicaCounts.Single;
+    private volatile IRemoteLog? _remote;
 
     // Under the lock.
     private readonly ProducerKeeper _producers;
@@ -51,6 +54,7 @@ public sealed partial class Partition : ILogListener
     private bool _closed;
     private bool _readsProducers;
     private int _cuts;
+    private int _remoteLoads;
 
     // Replaced under the lock. At most one of the two is there.
     private volatile LeaderRole? _leader;
@@ -140,6 +144,19 @@ public sealed partial class Partition : ILogListener
 
     public ReadView View => _view;
 
+    /// <summary>Null unless the partition is tiered. Set before each change of role, and again when its bounds have changed.</summary>
+    internal IRemoteLog? Remote
+    {
+        get => _remote;
+        set
+        {
+            _remote = value;
+            Refresh();
+        }
+    }
+
+    LocalRetention? ILogListener.LocalRetention => _remote?.LocalRetention;
+
     /// <summary>Odd while the log is being cut. A reader above the high watermark compares it before and after.</summary>
     internal int Cuts => Volatile.Read(ref _cuts);
 
@@ -173,6 +190,14 @@ public sealed partial class Partition : ILogListener
 
     private bool Lead(LeaderEpoch epoch, ReplicaAssignment? assignment)
     {
+        if (epoch > (_leader is null ? LeaderEpoch.None : _view.LeaderEpoch) && _remote?.Bounds.Contradicts(Log) == true)
+        {
+            // It follows the bucket first: the upkeep of tiering has the log begin anew at the tiered end.
+            Follow(epoch);
+            _follower?.NoteLeaderLost();
+            return false;
+        }
+
         lock (_gate)
         {
             if (_closed || (_leader is not null ? epoch <= _view.LeaderEpoch : epoch < _view.LeaderEpoch))
@@ -365,16 +390,25 @@ public sealed partial class Partition : ILogListener
             return await GiveUpLostAsync(start).ConfigureAwait(false);
         }
 
+        start = before.Value == -1 ? _view.HighWatermark : before;
+        var error = await RaiseTieredStartAsync(start, origin).ConfigureAwait(false);
+        error = error != ErrorCode.None ? error : await AdvanceLocalStartAsync(start, origin).ConfigureAwait(false);
+        // Tiering may have been switched on meanwhile, with an upload from the former start.
+        error = error != ErrorCode.None ? error : await RaiseTieredStartAsync(start, origin).ConfigureAwait(false);
+        return new DeleteRecordsOutcome(error, error == ErrorCode.None ? _view.LogStartOffset : NoOffset);
+    }
+
+    /// <summary>Has a leader's own log, and so its followers', start at an offset.</summary>
+    internal async ValueTask<ErrorCode> AdvanceLocalStartAsync(Offset start, AppendOrigin origin)
+    {
         try
         {
             ValueTask advance;
             lock (_gate)
             {
-                start = before.Value == -1 ? _view.HighWatermark : before;
-                var refusal = RefuseDeletion(start, origin);
-                if (refusal != ErrorCode.None)
+                if (RefuseDeletion(start, origin) is not ErrorCode.None and var refusal)
                 {
-                    return new DeleteRecordsOutcome(refusal, NoOffset);
+                    return refusal;
                 }
 
                 // Begun by the writer, finished without the lock: the log orders it before the appends that come now.
@@ -386,11 +420,44 @@ public sealed partial class Partition : ILogListener
         catch (IOException e)
         {
             _events.DeleteRecordsFailed(e);
-            return new DeleteRecordsOutcome(ErrorCode.KafkaStorageError, NoOffset);
+            return ErrorCode.KafkaStorageError;
         }
 
         Refresh();
-        return new DeleteRecordsOutcome(ErrorCode.None, _view.LogStartOffset);
+        return ErrorCode.None;
+    }
+
+    /// <summary>A download has ended, so waiting readers have to look again.</summary>
+    internal void OnRemoteLoaded()
+    {
+        lock (_gate)
+        {
+            _remoteLoads++;
+            PublishChange();
+        }
+
+        NotifyReaders();
+    }
+
+    private async ValueTask<ErrorCode> RaiseTieredStartAsync(Offset start, AppendOrigin origin)
+    {
+        if (_remote is not { } remote || (start <= remote.Bounds.Start && start >= Offset.Zero))
+        {
+            return ErrorCode.None;
+        }
+
+        LeaderEpoch epoch;
+        lock (_gate)
+        {
+            if (RefuseDeletion(start, origin) is not ErrorCode.None and var refusal)
+            {
+                return refusal;
+            }
+
+            epoch = _view.LeaderEpoch;
+        }
+
+        return await remote.RaiseStartAsync(epoch, start).ConfigureAwait(false);
     }
 
     /// <summary>The idempotent producers that are remembered (KIP-664); none when this node does not lead.</summary>
@@ -458,6 +525,8 @@ public sealed partial class Partition : ILogListener
     void ILogListener.OnFenced(string reason) => OnFenced(reason);
 
     void ILogListener.OnStartOffsetAdvanced(Offset startOffset) => Refresh();
+
+    void ILogListener.OnExpired(LogConfig config, Offset below) => _remote?.OnExpired(config, below);
 
     void ILogListener.OnSnapshotNeeded()
     {
@@ -754,7 +823,7 @@ public sealed partial class Partition : ILogListener
     {
         var before = _view;
         Publish(before.LeaderEpoch);
-        return _view.HighWatermark > before.HighWatermark || _view.LogStartOffset > before.LogStartOffset;
+        return _view.HighWatermark > before.HighWatermark || _view.LogStartOffset > before.LogStartOffset || _view.Tier?.LocalStart != before.Tier?.LocalStart;
     }
 
     /// <summary>Under the lock: a new view of the log as it is, and the waiters it satisfies.</summary>
@@ -763,9 +832,12 @@ public sealed partial class Partition : ILogListener
         var leader = _leader;
         var start = Log.StartOffset;
         var end = Log.EndOffset;
+        var tier = TierViewAt(start);
         var highWatermark = Offset.Max(_view.HighWatermark, start);
         if (leader is not null && _fenceReason is null)
         {
+            // Only committed records are deleted, and a new leader's watermark may be behind.
+            highWatermark = Offset.Max(highWatermark, Offset.Min(tier?.Bounds.Start ?? start, end));
             // Each log decides by its sync mode which records count as flushed. Records that are only in memory never do.
             highWatermark = Offset.Max(highWatermark, leader.Committed(Offset.Min(_flushed, end)));
         }
@@ -782,8 +854,11 @@ public sealed partial class Partition : ILogListener
         }
 
         var formerStart = _view.LogStartOffset;
+        // Aborted transactions stay as long as their local records, which are served again if tiering is switched off.
         var (lastStable, aborted) = StableBelow(highWatermark, start);
-        _view = new ReadView(leader is { IsSuspended: false }, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = leader?.Isr?.EpochStart ?? Offset.Zero, Aborted = aborted };
+        start = tier is null ? start : Offset.Min(tier.Bounds.StartWith(start), highWatermark);
+        lastStable = Offset.Max(lastStable, start);
+        _view = new ReadView(leader is { IsSuspended: false }, epoch, start, highWatermark, lastStable, end, readableBytes) { EpochStartOffset = leader?.Isr?.EpochStart ?? Offset.Zero, Aborted = aborted, Tier = tier };
         if (start > formerStart)
         {
             // After the view is published, because whoever hears of it looks there.
@@ -796,6 +871,12 @@ public sealed partial class Partition : ILogListener
             leader.OnPublished(_view);
         }
     }
+
+    /// <summary>Under the lock. The same instance as before unless something has changed.</summary>
+    private TierView? TierViewAt(Offset localStart) =>
+        _remote is not { } remote ? null
+        : _view.Tier is { } known && (known.Remote, known.Bounds, known.LocalStart, known.Loads) == (remote, remote.Bounds, localStart, _remoteLoads) ? known
+        : new TierView(remote, remote.Bounds, localStart, _remoteLoads);
 
     internal long NowMs() => TimeOfDay.Of(_time).LatestMs;
 

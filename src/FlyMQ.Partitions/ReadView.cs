@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Tiers;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 
@@ -17,4 +18,10 @@ public sealed record ReadView(
 
     /// <summary>Has every aborted transaction that begins below <see cref="LastStableOffset"/>.</summary>
     internal AbortedTransactions Aborted { get; init; } = AbortedTransactions.None;
+
+    /// <summary>Null unless the partition is tiered.</summary>
+    internal TierView? Tier { get; init; }
+
+    /// <summary>The first offset that this replica's own log serves.</summary>
+    internal Offset LocalStartOffset => Tier is { } tier ? Offset.Max(tier.LocalStart, LogStartOffset) : LogStartOffset;
 }

@@ -16,11 +16,19 @@ public readonly record struct PartitionReadRequest(
 /// <param name="NextOffset">The offset after the last record in <paramref name="Records"/>; −1 without any.</param>
 public readonly record struct PartitionRead(
     ErrorCode Error, Offset HighWatermark, Offset LastStableOffset, Offset LogStartOffset, IRecordsSource? Records, EpochEnd? Diverging,
-    IReadOnlyList<AbortedTransaction> Aborted, bool ReadsFiles, Offset NextOffset);
+    IReadOnlyList<AbortedTransaction> Aborted, bool ReadsFiles, Offset NextOffset)
+{
+    /// <summary>The records are on their way from the bucket. The partition's watchers hear when they have come.</summary>
+    internal bool IsLoading { get; init; }
+}
 
 /// <param name="Offset">−1 when no record answers the question.</param>
 /// <param name="TimestampMs">−1 where the question was not about time.</param>
-public readonly record struct OffsetLookup(ErrorCode Error, Offset Offset, long TimestampMs, LeaderEpoch LeaderEpoch);
+public readonly record struct OffsetLookup(ErrorCode Error, Offset Offset, long TimestampMs, LeaderEpoch LeaderEpoch)
+{
+    /// <summary>The download after which a search that has got OFFSET_NOT_AVAILABLE can go on. It ends without an error.</summary>
+    internal Task? Loading { get; init; }
+}
 
 public readonly record struct EpochEndOutcome(ErrorCode Error, LeaderEpoch Epoch, Offset EndOffset);
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Logs;
+using FlyMQ.Storage.Retention;
 using FlyMQ.Storage.Transactions;
 
 namespace FlyMQ.Storage;
@@ -124,6 +125,15 @@ public interface IPartitionLog
     /// <summary>Writer. Has a log that ends at offset 0 begin and end at a later one, where its leader's log begins. Durable when it returns.</summary>
     ValueTask SkipToAsync(Offset start) => throw new NotSupportedException("This log cannot follow a leader.");
 
+    /// <summary>The same at the offset of a snapshot, from which the log's producers are then recovered.</summary>
+    internal ValueTask SkipToAsync(ProducerSnapshot producers) => throw new NotSupportedException("This log cannot follow a leader.");
+
+    /// <summary>The base offset of the segment that takes new batches.</summary>
+    internal Offset ClosedBelow => Offset.Zero;
+
+    /// <summary>The bytes from an offset on, without the segment or the tail that it lies inside. Reads no file.</summary>
+    internal long BytesFrom(Offset offset) => 0;
+
     /// <summary>
     /// Bytes of all batches below an offset that this process has appended: the difference between two offsets is what lies between them. An offset below
     /// <see cref="TailStartOffset"/> counts as that.
@@ -192,6 +202,14 @@ public interface ILogListener
 {
     /// <summary>False while another replica decides what is deleted. The log then frees only what lies below its start offset.</summary>
     internal bool AppliesRetention => true;
+
+    /// <summary>Null unless the partition is tiered. It then takes the place of the log's own retention, on every replica.</summary>
+    internal LocalRetention? LocalRetention => null;
+
+    /// <summary>A tiered leader's segments below an offset are past the retention of a configuration. The log keeps them until its start is raised. Called on the settler's thread.</summary>
+    internal void OnExpired(LogConfig config, Offset below)
+    {
+    }
 
     /// <summary>Batches have reached their segments, or the log starts later. Called on the settler's thread.</summary>
     /// <exception cref="IOException"/>

@@ -84,6 +84,17 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
     }
 
+    Offset IPartitionLog.ClosedBelow
+    {
+        get
+        {
+            lock (State.Gate)
+            {
+                return State.NextSegment.BaseOffset;
+            }
+        }
+    }
+
     public long SizeInBytes => State.SizeInBytes;
 
     public long RecordCount
@@ -283,7 +294,13 @@ internal sealed partial class PartitionLog : IPartitionLog
         }
     }
 
-    public async ValueTask SkipToAsync(Offset start)
+    public ValueTask SkipToAsync(Offset start) => SkipToAsync(start, producers: null);
+
+    ValueTask IPartitionLog.SkipToAsync(ProducerSnapshot producers) => SkipToAsync(producers.Offset, producers.Producers);
+
+    long IPartitionLog.BytesFrom(Offset offset) => _search.BytesFrom(offset);
+
+    private async ValueTask SkipToAsync(Offset start, IReadOnlyList<ProducerSnapshotEntry>? producers)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(EndOffset, Offset.Zero);
         RequireWritable();
@@ -293,6 +310,13 @@ internal sealed partial class PartitionLog : IPartitionLog
             {
                 State.StartOffset = start;
                 Settled.SkipToStart();
+                if (producers is not null)
+                {
+                    // Before the checkpoint, so that no crash leaves the new start without them.
+                    TakeProducerSnapshot(start, producers);
+                    Snapshots.WriteUpTo(start, freedBytes: long.MaxValue);
+                }
+
                 return new CutFiles(NeedsCheckpoint: true, static () => { });
             }).ConfigureAwait(false);
         }

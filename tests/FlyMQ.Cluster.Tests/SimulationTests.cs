@@ -27,20 +27,34 @@ public class SimulationTests(ITestOutputHelper output)
     {
         var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 5000), compacts: true);
 
-        Assert.DoesNotContain(missed, happening => seeds >= 20 && happening >= Happening.Commit);
+        Assert.DoesNotContain(missed, happening =>
+            seeds >= 20 && happening is >= Happening.Commit and < Happening.Upload
+        );
+    }
+
+    [Fact]
+    [Trait("scaled", "cluster")]
+    public async Task Both_tiers_tell_one_history_and_the_sweep_deletes_all_that_is_not_needed()
+    {
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(30, 5000), compacts: false, tiers: true);
+
+        Assert.DoesNotContain(missed, happening =>
+            seeds >= 30 && happening is >= Happening.Upload and not Happening.UploadRepeated
+        );
     }
 
     [Theory]
     [InlineData(3, false)]
     [InlineData(4, false)]
     [InlineData(5, true)]
-    public void A_seed_repeats_its_story(int seed, bool compacts)
+    [InlineData(6, false, true)]
+    public void A_seed_repeats_its_story(int seed, bool compacts, bool tiers = false)
     {
         List<string> first = [];
         List<string> second = [];
 
-        new RandomRun(seed, first, compacts: compacts).Go();
-        new RandomRun(seed, second, compacts: compacts).Go();
+        new RandomRun(seed, first, compacts: compacts, tiers: tiers).Go();
+        new RandomRun(seed, second, compacts: compacts, tiers: tiers).Go();
 
         Assert.Equal(first, second);
     }
@@ -72,13 +86,26 @@ public class SimulationTests(ITestOutputHelper output)
     public void A_snapshot_that_has_cleaned_less_than_its_node_has_told_is_found() =>
         AssertFound(PlantedFault.GenerationStandsStill, checksElectable: true, "Lost: ", seeds: 5000);
 
-    private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts)
+    [Theory]
+    [InlineData(PlantedFault.FreesBeforeCatalog, "Unsaved: ")]
+    [InlineData(PlantedFault.SweepsByOwnImage, "the newest catalog needs")]
+    public void A_planted_fault_of_tiering_is_found(PlantedFault fault, string finding) =>
+        AssertFound(fault, checksElectable: true, finding, seeds: 100);
+
+    [Theory]
+    [Trait("long", "cluster")]
+    [InlineData(PlantedFault.IgnoresUploadFence, "a pointer needs")]
+    [InlineData(PlantedFault.ForgetsTieredProducers, "Doubled: ")]
+    public void A_planted_fault_of_tiering_that_needs_a_race_is_found(PlantedFault fault, string finding) =>
+        AssertFound(fault, checksElectable: true, finding, seeds: 5000);
+
+    private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts, bool tiers = false)
     {
         var counts = new ConcurrentDictionary<Happening, int>();
 
         var seeds = await Seeds.RunAsync(count, (seed, story) =>
         {
-            var run = new RandomRun(seed, story, compacts: compacts);
+            var run = new RandomRun(seed, story, compacts: compacts, tiers: tiers);
             var hasPassed = false;
             try
             {
@@ -117,7 +144,8 @@ public class SimulationTests(ITestOutputHelper output)
                     [],
                     fault,
                     checksElectable,
-                    compacts: fault is PlantedFault.CleanMeansNoRecords or PlantedFault.GenerationStandsStill
+                    compacts: fault is PlantedFault.CleanMeansNoRecords or PlantedFault.GenerationStandsStill,
+                    tiers: fault >= PlantedFault.FreesBeforeCatalog
                 ).Go();
             }
             catch (XunitException e)

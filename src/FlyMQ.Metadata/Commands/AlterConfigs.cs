@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
 
@@ -43,6 +44,12 @@ public sealed record AlterConfigs(Guid Id, ImmutableArray<ConfigChange> Changes)
         if ((limits.RefusalOfConfigs(edit.Image, resource, after) ?? limits.RefusalOfSubscriptions(subscriptions, subscriptions.With(resource, before, after))) is var (error, message))
         {
             return new CommandItem(resource.Name, Guid.Empty, -1, error, message);
+        }
+
+        // The proposer may not have seen that tiering was switched on.
+        if (resource.Type == ConfigResourceType.Topic && TieringConfigs.ProblemOfSwitchingOff(before, after) is { } problem)
+        {
+            return new CommandItem(resource.Name, Guid.Empty, -1, ErrorCode.InvalidConfig, problem);
         }
 
         edit.SetConfigs(resource, after);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata.Commands;
@@ -89,6 +90,10 @@ public static class CommandCodec
             (CommandType.RegisterSchema, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RegisterSchema.Read(head.Id, ref r)),
             (CommandType.DeleteSchemas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => DeleteSchemas.Read(head.Id, ref r)),
             (CommandType.SetSchemaSettings, 1, _, _, _) => reader.Struct((ref MetadataReader r) => SetSchemaSettings.Read(head.Id, ref r)),
+            (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),
+            (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),
+            (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),
+            (CommandType.FenceUploads, 1, _, _, _) => new FenceUploads(head.Id),
             _ => throw new MetadataFormatException($"command {head.Type} version {head.Version} is not known to this release"),
         } with { TraceParent = head.TraceParent, Limits = head.Limits };
     }

@@ -30,4 +30,8 @@ internal enum CommandType
     RegisterSchema = 50,
     DeleteSchemas = 51,
     SetSchemaSettings = 52,
+    CommitTier = 60,
+    ReserveCatalog = 61,
+    AnnounceCatalog = 62,
+    FenceUploads = 63,
 }

@@ -201,6 +201,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             MaxCompactionLagMs = Number("max.compaction.lag.ms"),
             DeleteRetentionMs = Number("delete.retention.ms"),
             Schemas = SchemaConfigs.Read(Text),
+            Tiering = TieringConfigs.Read(overrides, Number, cleanup.Contains("delete")),
         };
     }
 }

@@ -60,6 +60,9 @@ public sealed record TopicConfig
     /// <summary>Null unless records are checked against the schema registry.</summary>
     internal SchemaValidation? Schemas { get; init; }
 
+    /// <summary>Null unless the topic is tiered.</summary>
+    internal TieringConfig? Tiering { get; init; }
+
     public ThrottledPartitions ThrottledAsLeader { get; init; } = ThrottledPartitions.None;
 
     public ThrottledPartitions ThrottledAsFollower { get; init; } = ThrottledPartitions.None;

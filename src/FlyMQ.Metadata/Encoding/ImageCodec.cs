@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Encoding;
@@ -81,6 +82,15 @@ public static class ImageCodec
             {
                 w.Struct(i.Schemas, SchemaCodec.Write);
             }
+            else if (i.Tiers is not null)
+            {
+                w.Struct(i.Schemas, static (_, _) => { });
+            }
+
+            if (i.Tiers is { } tiers)
+            {
+                w.Struct(tiers, TierCodec.Write);
+            }
         });
     }
 
@@ -144,7 +154,8 @@ public static class ImageCodec
             return image with
             {
                 Quotas = quotas,
-                Schemas = r.AtEnd ? SchemaImage.Empty : r.Struct(SchemaCodec.ReadImage),
+                Schemas = r.Struct(static (ref MetadataReader r) => r.AtEnd ? SchemaImage.Empty : SchemaCodec.ReadImage(ref r)),
+                Tiers = r.AtEnd ? null : r.Struct(TierCodec.ReadImage),
                 ConfigBytes = image.ConfigBytes + quotas.Sum(q => ImageLimits.SizeOf(q.Key, q.Value)),
             };
         });

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Quotas;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -79,10 +80,14 @@ internal static class Structures
         writer.Bool(topic.IsInternal);
         writer.List(topic.Partitions, Partition);
         writer.Map(topic.Configs);
+        if (!topic.Pointers.IsEmpty)
+        {
+            writer.List(topic.Pointers, TierCodec.Write);
+        }
     }
 
     public static TopicImage ReadTopic(ref MetadataReader reader) =>
-        new(reader.Uuid(), reader.Text(), reader.Bool(), reader.List(ReadPartition), reader.Map());
+        new(reader.Uuid(), reader.Text(), reader.Bool(), reader.List(ReadPartition), reader.Map()) { Pointers = reader.AtEnd ? [] : reader.List(TierCodec.ReadPointer) };
 
     private static void Partition(MetadataWriter writer, PartitionImage partition)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Partitions.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -196,14 +197,14 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
     public bool TryGiveUpFrom(Offset offset)
     {
         var view = partition.View;
-        if (Offset.Max(offset, view.LogStartOffset) >= view.HighWatermark || partition.MayCutCommitted)
+        if (Offset.Max(offset, view.LocalStartOffset) >= view.HighWatermark || partition.MayCutCommitted)
         {
             return true;
         }
 
         if (partition.Follower == this && !Interlocked.Exchange(ref _hasRefusedCut, true))
         {
-            partition.Events.KeepsCommitted(Offset.Max(offset, view.LogStartOffset), view.HighWatermark);
+            partition.Events.KeepsCommitted(Offset.Max(offset, view.LocalStartOffset), view.HighWatermark);
         }
 
         return false;
@@ -211,6 +212,19 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
 
     /// <summary>Has a log that ends at offset 0 begin where the leader's does.</summary>
     public Task SkipToAsync(Offset start) => CutAsync(start, Log.SkipToAsync);
+
+    /// <summary>Has such a log begin where the bucket's records end. It stays as it is if the bucket does not answer.</summary>
+    public async Task SkipToTieredEndAsync(IRemoteLog remote)
+    {
+        var bounds = remote.Bounds;
+        var loaded = bounds.HasRecords
+            ? await remote.LoadProducersAsync().ConfigureAwait(false)
+            : new ProducerSnapshot(bounds.Next, []);
+        if (loaded is { } producers && partition.Remote == remote)
+        {
+            await CutAsync(producers.Offset, _ => Log.SkipToAsync(producers)).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Deletes what the leader has deleted, as far as this replica knows it to be committed.</summary>
     public async Task AdoptStartAsync(Offset leadersStart)
@@ -285,7 +299,8 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         ReadView before;
         lock (partition.Gate)
         {
-            if (!CanFollow)
+            // Only an empty log can skip, and this one may have got records while the bucket was asked.
+            if (!CanFollow || (end > Log.EndOffset && Log.EndOffset > Offset.Zero))
             {
                 return;
             }

@@ -163,6 +163,12 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         }
 
         var partition = entry.Partition;
+        if (entry.Told is { State: not FollowerState.Broken, End.Value: 0 } && TurnsToBucket(entry, role, said))
+        {
+            NoteChanged(said.Id);
+            return false;
+        }
+
         switch (said.Kind)
         {
             case ReplicaAnswerKind.Diverging:
@@ -195,6 +201,31 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         }
 
         return isApplied;
+    }
+
+    /// <summary>
+    /// An empty replica of a tiered partition begins at the tiered end. If the bucket fails, it copies the leader's log,
+    /// provided that this has all records. Otherwise it would not know the producers of the others.
+    /// </summary>
+    /// <returns>True if the answer must not be applied.</returns>
+    private static bool TurnsToBucket(Entry entry, FollowerRole role, in ReplicaAnswer said)
+    {
+        var first = said.Kind == ReplicaAnswerKind.Restart ? said.Offset : Offset.Zero;
+        var needsBucket = first > said.Start;
+        if (
+            (needsBucket || !entry.HasAskedBucket)
+            && entry.Partition.Remote is { Bounds: { HasRecords: true } bounds } remote
+            && bounds.End >= first
+            && bounds.End > said.Start
+        )
+        {
+            entry.HasAskedBucket = true;
+            entry.Cut = role.SkipToTieredEndAsync(remote);
+            return true;
+        }
+
+        // This node's image may be behind the leader's.
+        return needsBucket;
     }
 
     private ReplicaPosition PositionOf(Entry entry)
@@ -241,7 +272,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     // The leader must not send consumers here for records that retention has taken.
     private bool HasDeleted(Partition partition) =>
-        partition.View.LogStartOffset is { Value: > 0 } start && start > Find(partition.Id)?.Told.Start;
+        partition.Log.StartOffset is { Value: > 0 } start && start > Find(partition.Id)?.Told.Start;
 
     private bool HasCleaned(Partition partition) =>
         partition.Log is { CleanUpTo.Value: > 0 } log
@@ -284,5 +315,7 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         public Task Deletion { get; set; } = Task.CompletedTask;
 
         public bool IsDiscarded { get; set; }
+
+        public bool HasAskedBucket { get; set; }
     }
 }

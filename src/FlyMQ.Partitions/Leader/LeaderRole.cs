@@ -203,7 +203,8 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
         // DeleteRecords can leave the start inside a batch, and a follower takes whole batches.
         var log = partition.Log;
         var first = log.StartOffset;
-        if (position.End < first || position.State == FollowerState.Broken)
+        var isDeleted = partition.Remote is not { } remote || remote.Bounds.StartWith(first) >= first;
+        if (isDeleted && (position.End < first || position.State == FollowerState.Broken))
         {
             first = Offset.Min(first, log.Locate(first, mayReadFiles: true)?.BaseOffset ?? first);
         }
@@ -231,7 +232,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 
             follower.Link = link;
             partition.QueueForUpkeep();
-            answer = Compare(position, first, isr.HasAllCommitted(follower));
+            answer = WithTieredStart(Compare(position, first, isr.HasAllCommitted(follower)), position);
             if (answer.Kind != ReplicaAnswerKind.Records)
             {
                 follower.JoinsUntilMs = null;
@@ -294,6 +295,16 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
         var isOutside = position.End < first || position.End > view.EndOffset;
         return isOutside ? answer with { Kind = ReplicaAnswerKind.Restart } : answer;
     }
+
+    /// <summary>
+    /// Under the lock. A follower that is told to cut or to restart may give up all that the bucket has. One that copies
+    /// deletes only what this log has deleted too. An empty one learns from an offset beyond the start that it needs the bucket.
+    /// </summary>
+    private ReplicaAnswer WithTieredStart(ReplicaAnswer answer, in ReplicaPosition position) =>
+        partition.View.Tier is not { LocalStart: var local } ? answer
+        : answer.Kind == ReplicaAnswerKind.Records ? answer with { Start = Offset.Min(answer.Start, local) }
+        : position.End > Offset.Zero ? answer with { Start = Offset.Max(answer.Start, local) }
+        : answer;
 
     /// <summary>
     /// Under the lock. Nothing tells where such an epoch has ended. A follower would keep records that were never

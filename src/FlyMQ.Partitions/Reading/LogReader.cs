@@ -1,4 +1,5 @@
 using FlyMQ.Files;
+using FlyMQ.Partitions.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -32,7 +33,7 @@ internal sealed class LogReader(IPartitionLog log)
             ErrorCode.None, view.HighWatermark, view.LastStableOffset, view.LogStartOffset, null, null, [], false, NoOffset);
         if (request.LastFetchedEpoch.Value >= 0)
         {
-            var end = EndOfEpoch(view, request.LastFetchedEpoch);
+            var end = EndInBothTiers(view, request.LastFetchedEpoch);
             if (end.EndOffset < Offset.Zero)
             {
                 return nothing with { Error = ErrorCode.OffsetOutOfRange };
@@ -62,6 +63,11 @@ internal sealed class LogReader(IPartitionLog log)
         {
             read.Records!.Dispose();
             read = log.Read(first, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
+        }
+
+        if (read.Fault != LogFault.None && view.Tier is { } tier && request.Offset < log.StartOffset)
+        {
+            return new TieredReader(log, view, tier).Read(nothing, request, upTo);
         }
 
         if (read.Fault != LogFault.None)
@@ -112,12 +118,17 @@ internal sealed class LogReader(IPartitionLog log)
         var upTo = readCommitted ? view.LastStableOffset : view.HighWatermark;
         // KIP-207: the former leader may have told of later records.
         var isBehind = view.HighWatermark < view.EpochStartOffset;
+        if (view.Tier is { } tier && timestamp != ListOffsetsTimestamp.Latest && !(isBehind && timestamp == ListOffsetsTimestamp.MaxTimestamp))
+        {
+            var lookup = ListInBothTiers(view, tier, timestamp, upTo, searchBytes);
+            return isBehind && timestamp >= 0 && lookup is { Error: ErrorCode.None, Offset.Value: < 0 } ? Nothing(ErrorCode.OffsetNotAvailable) : lookup;
+        }
+
         return timestamp switch
         {
             ListOffsetsTimestamp.Latest or ListOffsetsTimestamp.MaxTimestamp when isBehind => Nothing(ErrorCode.OffsetNotAvailable),
             >= 0 when isBehind => log.FindByTimestamp(timestamp, upTo, searchBytes) is { } found ? Found(found) : Nothing(ErrorCode.OffsetNotAvailable),
             ListOffsetsTimestamp.Latest => new OffsetLookup(ErrorCode.None, upTo, NoTimestamp, view.LeaderEpoch),
-            // There is no tiered storage, so all records are local.
             ListOffsetsTimestamp.Earliest or ListOffsetsTimestamp.EarliestLocal => new OffsetLookup(ErrorCode.None, view.LogStartOffset, NoTimestamp, EpochOf(view, view.LogStartOffset)),
             ListOffsetsTimestamp.LatestTiered or ListOffsetsTimestamp.EarliestPendingUpload => Nothing(ErrorCode.None),
             ListOffsetsTimestamp.MaxTimestamp => Found(log.FindMaxTimestamp(upTo, searchBytes)),
@@ -134,7 +145,7 @@ internal sealed class LogReader(IPartitionLog log)
             return new EpochEndOutcome(error, LeaderEpoch.None, NoOffset);
         }
 
-        var end = EndOfEpoch(view, asked);
+        var end = EndInBothTiers(view, asked);
         return new EpochEndOutcome(ErrorCode.None, end.Epoch, end.EndOffset);
     }
 
@@ -145,6 +156,12 @@ internal sealed class LogReader(IPartitionLog log)
         _ when asked == view.LeaderEpoch => new EpochEnd(asked, view.EndOffset),
         _ => log.EndOfEpoch(asked),
     };
+
+    private OffsetLookup ListInBothTiers(ReadView view, TierView tier, long timestamp, Offset upTo, long searchBytes) =>
+        new TieredReader(log, view, tier).ListOffset(timestamp, upTo, searchBytes, offset => EpochOf(view, offset));
+
+    private EpochEnd EndInBothTiers(ReadView view, LeaderEpoch asked) =>
+        view.Tier is { } tier ? new TieredReader(log, view, tier).EndOfEpoch(asked, EndOfEpoch(view, asked)) : EndOfEpoch(view, asked);
 
     private LeaderEpoch EpochOf(ReadView view, Offset offset) => offset < view.EndOffset ? log.EpochAt(offset) : view.LeaderEpoch;
 

@@ -25,6 +25,26 @@ internal sealed class LogSearch(LogState state, PartitionLogMetrics metrics, Tim
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.BytesFrom"/>
+    public long BytesFrom(Offset offset)
+    {
+        lock (state.Gate)
+        {
+            if (offset > state.TailStartOffset)
+            {
+                return 0;
+            }
+
+            var (bytes, segments) = (state.SizeInBytes, state.Segments);
+            for (var i = 0; i < segments.Length && segments[i].BaseOffset < offset; i++)
+            {
+                bytes -= segments[i].Size;
+            }
+
+            return Math.Max(0, bytes);
+        }
+    }
+
     /// <inheritdoc cref="IPartitionLog.Locate"/>
     public BatchPlace? Locate(Offset offset, bool mayReadFiles)
     {

@@ -280,6 +280,9 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         return Drop(start.StartOffset, start.FirstSegment);
     }
 
+    private int Expired(LogConfig config, Offset upTo, long nowMs) =>
+        RetentionRules.Expired(state.Segments, config, state.StartOffset, upTo, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
+
     private long BytesBelowStart()
     {
         var bytes = 0L;
@@ -317,7 +320,19 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     {
         // Outside of the gate: times may have to be read from files. Nobody but the settler changes the list.
         var config = log.AppliesRetention ? log.Config : OnlyBelowStart;
-        var doomed = RetentionRules.Expired(state.Segments, config, state.StartOffset, state.HighWatermark, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
+        var upTo = state.HighWatermark;
+        if (log.Listener is { LocalRetention: { } local } tiered)
+        {
+            if (Expired(config, upTo, nowMs) is > 0 and var expired)
+            {
+                tiered.OnExpired(config, expired < state.Segments.Length ? state.Segments[expired].BaseOffset : state.TailStartOffset);
+            }
+
+            config = config with { Delete = true, RetentionMs = local.Ms, RetentionBytes = local.Bytes };
+            upTo = Offset.Min(upTo, Offset.Max(local.SavedBelow, state.StartOffset));
+        }
+
+        var doomed = Expired(config, upTo, nowMs);
         if (doomed == 0)
         {
             return 0;

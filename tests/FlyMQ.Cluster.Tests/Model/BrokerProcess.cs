@@ -1,9 +1,11 @@
 using FlyMQ.Broker.Replication;
+using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Protocol;
 using FlyMQ.Simulation.Disk;
 using Microsoft.Extensions.Logging;
 using Xunit.Sdk;
@@ -30,6 +32,7 @@ internal sealed class BrokerProcess : Actor
         );
         (Logs, Local) = (new StoreLoops(this), new HostedPartitions(this));
         (Fetches, Control) = (new FetchLoops(this), new ControlLoops(this));
+        Tiering = cluster.Tiers is { } checks ? new TierLoops(this, checks, cluster.Settings.Tiering!) : null;
         Start(FollowMetadata());
         Start(Join());
     }
@@ -53,6 +56,9 @@ internal sealed class BrokerProcess : Actor
     public FetchLoops Fetches { get; }
 
     public ControlLoops Control { get; }
+
+    /// <summary>Null without a bucket.</summary>
+    public TierLoops? Tiering { get; }
 
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
@@ -82,6 +88,20 @@ internal sealed class BrokerProcess : Actor
                 onFailure();
                 yield break;
             }
+        }
+    }
+
+    /// <summary>Proposes a command once, for code that awaits.</summary>
+    public Task<CommandResult> ProposeAsync(MetadataCommand command)
+    {
+        var (proposal, outcome) = (Cluster.Quorum.Propose(this, command), new TaskCompletionSource<CommandResult>());
+        Start(Await());
+        return outcome.Task;
+
+        IEnumerable<Wait> Await()
+        {
+            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+            outcome.SetResult(Shows(proposal) ? proposal.Result! : new CommandResult(ErrorCode.RequestTimedOut));
         }
     }
 
@@ -245,6 +265,7 @@ internal sealed class BrokerProcess : Actor
         IsReady = true;
         Node.IsHarmed &= Node.Process != this;
         Fetches.Start();
+        Tiering?.Start();
         Control.BeatNow();
         Start(OpenListeners());
     }

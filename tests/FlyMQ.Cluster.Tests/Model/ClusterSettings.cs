@@ -1,5 +1,6 @@
 using FlyMQ.Metadata.Control;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.Tiering;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
@@ -31,6 +32,9 @@ internal sealed record ClusterSettings
 
     /// <summary>The keys of a compacted topic.</summary>
     public int Keys { get; init; }
+
+    /// <summary>Null unless the cluster has a bucket.</summary>
+    public TieringOptions? Tiering { get; init; }
 
     public CleanerOptions Cleaner { get; init; } = new();
 

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Tiers;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
@@ -36,6 +37,9 @@ internal static class Describe
                 $"{c.BrokerId} reports {string.Join(", ", c.Logs.Select(l => $"end {l.Log.End} of epoch {l.Log.LastEpoch} in {l.Id.Partition}"))}.",
             DemoteBroker c => $"{(c.IsDemoted ? "Demote" : "Promote")} {c.BrokerId}.",
             AdvanceGeneration c => $"{c.BrokerId} has generation {c.Generation.Count}.",
+            CommitTier c =>
+                $"Tier {string.Join(", ", c.Changes.Select(t => $"{t.Id.Partition} from {t.Start} to [{t.Manifest?.End}] in epoch {t.LeaderEpoch}"))}.",
+            CatalogCommand c => $"{c.GetType().Name} {c.Catalog.Version}.",
             AlterConfigs { Changes: [{ Entries: [var entry] }] } => $"Set {entry.Key}={entry.Value}.",
             _ => $"{command.GetType().Name}.",
         };

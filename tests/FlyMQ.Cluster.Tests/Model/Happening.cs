@@ -50,4 +50,22 @@ internal enum Happening
     TombstoneGone,
     MarkerGone,
     InterruptedCopy,
+
+    // These need a tiered topic.
+    Upload,
+    UploadOfFormerLeader,
+    UploadFenced,
+    UploadRepeated,
+    RangeCompared,
+    PageWritten,
+    Catalog,
+    LocalRetention,
+    TieredStartRaised,
+    RestartAtTieredEnd,
+    TieredRead,
+    TieredSearch,
+    TieredAbort,
+    ObjectSwept,
+    BucketFailure,
+    TieringSwitchedOff,
 }

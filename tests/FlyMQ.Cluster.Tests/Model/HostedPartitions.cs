@@ -58,6 +58,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
         {
             Open[index] = null;
             Partitions.Remove(partition);
+            process.Tiering?.Tiers.Forget(partition);
             process.Fetches.OnAssigned(partition, PartitionImage.NoLeader);
             partition.Close();
         }
@@ -203,6 +204,13 @@ internal sealed class HostedPartitions(BrokerProcess process)
         var balancesLeaders = process.Cluster.Settings.Controller.BalancesLeaders;
         var assignment = ReplicaAssignments.Of(process.Machine, process.Image, state, balancesLeaders);
         _throttled.Configure(partition, _config!);
+        if (process.Tiering is { } tiering)
+        {
+            // The last round's retention was allowed for that moment only.
+            partition.Log.Config = process.Logs.Config;
+            tiering.Tiers.Configure(partition, _topic!, _config!);
+        }
+
         if (state.Replicas.Length == 1 && !partition.IsReplicated)
         {
             if (state.Leader != process.Machine)

@@ -177,9 +177,12 @@ internal sealed class Invariants(SimulatedCluster cluster)
             return;
         }
 
-        if (log.StartOffset > ledger.MayStartAt)
+        var tieredEnd = cluster.Tiers?.PointerOf(ledger)?.End ?? Offset.Zero;
+        if (log.StartOffset > Offset.Max(ledger.MayStartAt, tieredEnd) || view.LogStartOffset > ledger.MayStartAt)
         {
-            ledger.Fail($"Lost: node {node} starts at {log.StartOffset}, and only {ledger.MayStartAt} was allowed.");
+            ledger.Fail(
+                $"Lost: node {node} starts at {view.LogStartOffset} ({log.StartOffset}), and only {ledger.MayStartAt} was allowed."
+            );
         }
 
         // While a cut ends, the view is behind the log.

@@ -39,6 +39,10 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
     /// <summary>The time of the last answer to acks=all.</summary>
     public long AcknowledgedAtMs { get; private set; }
 
+    public Batch BatchAt(Offset offset) => _records[(int)offset.Value];
+
+    public LeaderEpoch EpochAt(Offset offset) => BatchAt(offset).LeaderEpoch;
+
     public Batch Make(
         long producerId,
         short epoch,

@@ -25,4 +25,16 @@ public enum PlantedFault
 
     /// <summary>A node answers before the flush of a journal file that it keeps.</summary>
     KeepsWithoutFlush,
+
+    /// <summary>A replica deletes its files as soon as their upload is committed.</summary>
+    FreesBeforeCatalog,
+
+    /// <summary>The quorum commits an upload that began before a sweep.</summary>
+    IgnoresUploadFence,
+
+    /// <summary>The controller sweeps by its own image, which is later than the newest catalog.</summary>
+    SweepsByOwnImage,
+
+    /// <summary>A new replica begins at the tiered end without the manifest's producers.</summary>
+    ForgetsTieredProducers,
 }

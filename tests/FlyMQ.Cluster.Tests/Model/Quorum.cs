@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Tiers;
 
 namespace FlyMQ.Cluster.Tests.Model;
 
@@ -108,12 +109,16 @@ internal sealed class Quorum(SimulatedCluster cluster)
     {
         Assert.Null(CommandCodec.TryEncode(command, ImageLimits.Plenty, out var bytes));
         var before = Image;
-        (Image, var result) = MetadataStateMachine.Apply(before, CommandCodec.Decode(bytes));
+        var isUnfenced = cluster.Settings.Fault == PlantedFault.IgnoresUploadFence && command is CommitTier;
+        var judged = isUnfenced ? before with { Tiers = before.Tiers! with { Fence = 0 } } : before;
+        (Image, var result) = MetadataStateMachine.Apply(judged, CommandCodec.Decode(bytes));
+        Image = isUnfenced ? Image with { Tiers = before.Tiers } : Image;
         Topic = Image.TopicOrNull(SimulatedCluster.TopicId);
         if (Image.Version != before.Version)
         {
             _world.Tell($"Version {Image.Version}: {Describe.Command(command)} {Describe.Topic(Topic)}");
             cluster.Invariants.OnCommitted(before, command, result);
+            cluster.Tiers?.OnCommitted(before, command, result);
             PokeThoseBehind();
         }
 

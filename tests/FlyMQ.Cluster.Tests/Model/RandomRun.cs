@@ -1,3 +1,4 @@
+using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
@@ -19,16 +20,18 @@ internal sealed class RandomRun
     private bool _hasEnded;
 
     /// <param name="compacts">The topic is compacted, and has transactions.</param>
+    /// <param name="tiers">The topic is tiered.</param>
     public RandomRun(
         int seed,
         List<string> story,
         PlantedFault fault = PlantedFault.None,
         bool checksElectable = true,
-        bool compacts = false
+        bool compacts = false,
+        bool tiers = false
     )
     {
         World = new World(seed, story);
-        var mayMove = fault is PlantedFault.None or PlantedFault.CleanMeansNoRecords;
+        var mayMove = tiers || fault is PlantedFault.None or PlantedFault.CleanMeansNoRecords;
         _leastReplicas = seed % 2 == 1 && mayMove ? World.Any(1, 2, 3) : null;
         var usual = new ClusterSettings();
         var settings = usual with
@@ -50,6 +53,7 @@ internal sealed class RandomRun
             Fault = fault,
             ChecksElectable = checksElectable,
         };
+        settings = tiers ? TieredRun.Tiered(settings, World) : settings;
         _cluster = new SimulatedCluster(World, compacts ? Compacted(settings) : settings);
         _configured = World.Any(ConfigResource.Topic(SimulatedCluster.TopicName), ConfigResource.AllBrokers);
     }
@@ -76,10 +80,13 @@ internal sealed class RandomRun
         Repeat(3000, TakeSnapshot);
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
         var isCompacted = _cluster.Settings.Compaction is not null;
-        Repeat(isCompacted ? World.Any(3000, 100_000, 100_000) : World.Any(500, 1500, 100_000), () =>
-            AtAnyNode(Delete)
+        var tiered = _cluster.Tiers is null ? null : new TieredRun(_cluster);
+        tiered?.Begin(Repeat);
+        Repeat(
+            isCompacted || tiered is not null ? World.Any(3000, 100_000, 100_000) : World.Any(500, 1500, 100_000),
+            () => AtAnyNode(Delete)
         );
-        if (isCompacted)
+        if (_cluster.Settings.Keys > 0)
         {
             AddTransactions();
         }
@@ -97,7 +104,12 @@ internal sealed class RandomRun
         World.Run(FaultyMs);
         _hasEnded = true;
         _cluster.Recover();
-        if (_cluster.Settings is { StepsAside: true, Fault: PlantedFault.None })
+        if (tiered is not null)
+        {
+            tiered.Finish();
+            _cluster.Recover();
+        }
+        else if (_cluster.Settings is { StepsAside: true, Fault: PlantedFault.None })
         {
             FailAlone();
         }

@@ -27,7 +27,11 @@ internal static class Readers
             LeaderEpoch.None
         );
         var read = partition.Read(request);
-        Assert.Equal(ErrorCode.None, read.Error);
+        var isExcused = read.Error == ErrorCode.KafkaStorageError || from < ledger.MayStartAt;
+        Assert.Equal(
+            ErrorCode.None,
+            view.Tier is not null && from < view.LocalStartOffset && isExcused ? ErrorCode.None : read.Error
+        );
         if (read.Records is { } records)
         {
             world.Count(Happening.Read);
@@ -74,7 +78,13 @@ internal static class Readers
         }
 
         ledger.AllowDeletion(before);
-        var (error, start) = partition.DeleteRecordsAsync(before).Done();
+        var deleting = partition.DeleteRecordsAsync(before).AsTask();
+        if (partition.Remote is not null)
+        {
+            yield return Wait.Until(() => deleting.IsCompleted);
+        }
+
+        var (error, start) = deleting.Done();
         process.World.Tell($"Node {process.Machine} deletes partition {ledger.Partition} below {before}: {error}.");
         if (error == ErrorCode.None)
         {

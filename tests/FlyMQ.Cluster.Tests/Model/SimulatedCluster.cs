@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions.Replication;
@@ -22,6 +23,7 @@ internal sealed class SimulatedCluster
     {
         (World, Settings, Network) = (world, settings, new Network(world));
         (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
+        Tiers = settings.Tiering is null ? null : new TierChecks(this);
         Ledgers =
         [
             .. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys)),
@@ -56,6 +58,9 @@ internal sealed class SimulatedCluster
     public Quorum Quorum { get; }
 
     public Invariants Invariants { get; }
+
+    /// <summary>Null without a bucket.</summary>
+    public TierChecks? Tiers { get; }
 
     public Node[] Nodes { get; }
 
@@ -129,6 +134,13 @@ internal sealed class SimulatedCluster
         Quorum.Commit(new AlterConfigs(World.NewId(), [new ConfigChange(resource, ReplaceAll: false, [entry])]));
     }
 
+    public void SwitchTiering(bool isOn, int localBytes = 0)
+    {
+        Set(ConfigResource.Topic(TopicName), "local.retention.bytes", $"{localBytes}");
+        Set(ConfigResource.Topic(TopicName), "remote.log.delete.on.disable", "true");
+        Set(ConfigResource.Topic(TopicName), "remote.storage.enable", isOn ? "true" : "false");
+    }
+
     public void OnExit(Node node)
     {
         if (DownMs is { } downMs)
@@ -143,6 +155,7 @@ internal sealed class SimulatedCluster
         World.Tell("The faults end.");
         (World.SlowShare, World.LostShare, RunsController, HoldsAnswer, DownMs) = (0, 0, true, null, () => 200);
         Network.MendAll();
+        Tiers?.Bucket.Mend();
         Quorum.HoldsImagesOf.Clear();
         Quorum.HoldsProposalsOf.Clear();
         Processes.ToList().ForEach(process => process.Resume());

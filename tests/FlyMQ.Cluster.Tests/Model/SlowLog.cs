@@ -39,6 +39,8 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public LeaderEpoch LatestEpoch => log.LatestEpoch;
 
+    Offset IPartitionLog.ClosedBelow => log.ClosedBelow;
+
     public long SizeInBytes => log.SizeInBytes;
 
     public long RecordCount => log.RecordCount;
@@ -88,6 +90,18 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
             log.SkipToAsync(start)
         );
     }
+
+    ValueTask IPartitionLog.SkipToAsync(ProducerSnapshot producers) =>
+        Later(
+            Happening.RestartAtTieredEnd,
+            $"begins partition {Id.Partition} at the tiered end {producers.Offset}",
+            () =>
+                process.Cluster.Settings.Fault == PlantedFault.ForgetsTieredProducers
+                    ? log.SkipToAsync(producers.Offset)
+                    : log.SkipToAsync(producers)
+        );
+
+    long IPartitionLog.BytesFrom(Offset offset) => log.BytesFrom(offset);
 
     public void Fence(string reason) => log.Fence(reason);
 

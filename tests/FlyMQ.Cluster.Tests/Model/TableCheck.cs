@@ -39,20 +39,24 @@ internal sealed class TableCheck(BrokerProcess process, Partition partition, Led
             ledger.Fail($"Stuck: node {process.Machine} is stable below {_view.LastStableOffset}, not {stable}.");
         }
 
-        for (var from = _view.LogStartOffset; from < _view.LastStableOffset; )
+        for (var from = _view.LocalStartOffset; from < _view.LastStableOffset; )
         {
             from = Fetch(from);
         }
 
         foreach (var latest in history.Latest.Where(record => record.Offset < _view.LastStableOffset.Value))
         {
-            var isKept = latest.Value is not null && latest.Offset >= _view.LogStartOffset.Value;
+            var isKept = latest.Value is not null && latest.Offset >= _view.LocalStartOffset.Value;
             if (_table.TryGetValue(latest.Key, out var found) ? found.Offset < latest.Offset : isKept)
             {
                 ledger.Fail($"Lost: node {process.Machine} has [{found}] in the place of {latest}.");
             }
 
-            if (latest.Value is null && latest.Offset >= _view.LogStartOffset.Value && !_table.ContainsKey(latest.Key))
+            if (
+                latest.Value is null
+                && latest.Offset >= _view.LocalStartOffset.Value
+                && !_table.ContainsKey(latest.Key)
+            )
             {
                 process.World.Count(Happening.TombstoneGone);
             }

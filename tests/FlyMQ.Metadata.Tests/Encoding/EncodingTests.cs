@@ -5,6 +5,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tests.Encoding;
@@ -49,6 +50,10 @@ public sealed class EncodingTests
         }, ImportedId: 9),
         new DeleteSchemas(A, new SchemaBasis("b", 1, 2, 300), [4], IsPermanent: true),
         new SetSchemaSettings(A, new SchemaBasis(null, 1, 2, 300), Some.Configs(("mode", "IMPORT"))),
+        new CommitTier(A, [new(new(B, 1), new(2), 3, new(4)) { Bytes = 5, Manifest = new(new(6, A), 7, new(8), new(9)) }, new(new(B, 2), new(2), 3, new(4))]),
+        new ReserveCatalog(A, new(6, B), [new(7, A)]),
+        new AnnounceCatalog(A, new(6, B), [new(7, A)]),
+        new FenceUploads(A),
     ];
 
     /// <summary>The bytes that release 0.1 wrote. Logs with them exist, so no entry may change. New entries may be added.</summary>
@@ -81,6 +86,10 @@ public sealed class EncodingTests
         ["RegisterSchema"] = "0113000000320100112233445566778899aabbccddeeff00640000000600000002620204d80408540000000100112233445566778899aabbccddeeffffeeddccbbaa9988776655443322110000112233445566778899aabbccddeeff0a01070115000000026e026102ffeeddccbbaa99887766554433221100037b7d035b5d12",
         ["DeleteSchemas"] = "0113000000330100112233445566778899aabbccddeeff000d0000000600000002620204d804010801",
         ["SetSchemaSettings"] = "0113000000340100112233445566778899aabbccddeeff001a00000005000000000204d804010c000000056d6f646507494d504f5254",
+        ["CommitTier"] = "01130000003c0100112233445566778899aabbccddeeff004f000000022d000000ffeeddccbbaa99887766554433221100020406080a140000000c00112233445566778899aabbccddeeff0e101219000000ffeeddccbbaa99887766554433221100040406080100000000",
+        ["ReserveCatalog"] = "01130000003d0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
+        ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
+        ["FenceUploads"] = "01130000003f0100112233445566778899aabbccddeeff0000000000",
     };
 
     [Fact]

@@ -1,0 +1,69 @@
+using FlyMQ.Metadata.Encoding;
+
+namespace FlyMQ.Metadata.Tiers;
+
+/// <summary>The structures of tiering in commands and images. A field is only ever appended.</summary>
+internal static class TierCodec
+{
+    public static void Write(MetadataWriter writer, ObjectId id)
+    {
+        writer.Int(id.Version);
+        writer.Uuid(id.Random);
+    }
+
+    public static ObjectId ReadId(ref MetadataReader reader) => new(reader.Int(), reader.Uuid());
+
+    public static void Write(MetadataWriter writer, ManifestLink? link) => writer.Struct(link, static (w, manifest) =>
+        {
+            if (manifest is not null)
+            {
+                Write(w, manifest.Id);
+                w.Int(manifest.Bytes);
+                w.Int(manifest.End.Value);
+                w.Int(manifest.EndEpoch.Value);
+            }
+        });
+
+    public static ManifestLink? ReadManifestOrNull(ref MetadataReader reader) =>
+        reader.Struct(
+            static (ref MetadataReader r) =>
+                r.AtEnd ? null : new ManifestLink(ReadId(ref r), r.Int32(), new(r.Int()), new(r.Int32()))
+        );
+
+    public static void Write(MetadataWriter writer, TierPointer pointer)
+    {
+        writer.Int(pointer.Since);
+        writer.Int(pointer.Revision);
+        writer.Int(pointer.Start.Value);
+        writer.Int(pointer.Bytes);
+        Write(writer, pointer.Manifest);
+    }
+
+    public static TierPointer ReadPointer(ref MetadataReader reader) =>
+        new(reader.Int(), reader.Int())
+        {
+            Start = new(reader.Int()),
+            Bytes = reader.Int(),
+            Manifest = ReadManifestOrNull(ref reader),
+        };
+
+    public static void Write(MetadataWriter writer, TierImage tiers)
+    {
+        writer.Int(tiers.Fence);
+        Write(writer, tiers.Catalog ?? default);
+        writer.List(tiers.Reserved, Write);
+        Write(writer, tiers.Stranger ?? default);
+    }
+
+    public static TierImage ReadImage(ref MetadataReader reader) =>
+        new()
+        {
+            Fence = reader.Int(),
+            Catalog = ReadIdOrNull(ref reader),
+            Reserved = reader.List(ReadId),
+            Stranger = ReadIdOrNull(ref reader),
+        };
+
+    private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>
+        ReadId(ref reader) is var id && id != default ? id : null;
+}

@@ -1,0 +1,29 @@
+using System.Collections.Immutable;
+
+namespace FlyMQ.Metadata.Tiers;
+
+/// <summary>What the cluster knows of its bucket as a whole.</summary>
+internal sealed record TierImage
+{
+    /// <summary>Uploads that began below this image version cannot be committed any more.</summary>
+    public long Fence { get; init; }
+
+    /// <summary>The newest catalog that is known to be in the bucket.</summary>
+    public ObjectId? Catalog { get; init; }
+
+    /// <summary>The catalogs that a controller may have written, and that are not older than <see cref="Catalog"/>.</summary>
+    public ImmutableArray<ObjectId> Reserved { get; init; } = [];
+
+    /// <summary>A catalog that another cluster with this id has written. It stops uploads, retention and sweeps.</summary>
+    public ObjectId? Stranger { get; init; }
+
+    public bool IsStranger(ObjectId catalog) =>
+        !(catalog.Version < Catalog?.Version) && catalog != Catalog && !Reserved.Contains(catalog);
+
+    /// <summary>Takes what a listing of the catalogs has found.</summary>
+    public TierImage Judge(IEnumerable<ObjectId> listed) =>
+        this with
+        {
+            Stranger = listed.Where(IsStranger).Cast<ObjectId?>().MaxBy(catalog => catalog!.Value.Version),
+        };
+}

@@ -1,0 +1,33 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Metadata.Tiers;
+
+/// <summary>Names an object in the bucket. No two objects have the same id, so none is ever overwritten.</summary>
+/// <param name="Version">The version of the writer's image. A catalog holds that very image.</param>
+internal readonly record struct ObjectId(long Version, Guid Random);
+
+/// <summary>A manifest in the bucket.</summary>
+/// <param name="End">The offset after its last range.</param>
+/// <param name="EndEpoch">The leader epoch of that range's last record.</param>
+/// <param name="Bytes">The size of the manifest itself.</param>
+internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch);
+
+/// <summary>What the bucket has of one partition: all records from <see cref="Start"/> to <see cref="End"/>.</summary>
+/// <param name="Since">The image version at which tiering was switched on for the partition.</param>
+/// <param name="Revision">The image version that has set the manifest, or else <paramref name="Since"/>.</param>
+internal sealed record TierPointer(long Since, long Revision)
+{
+    /// <summary>Records below it are deleted. It never falls, and may pass <see cref="End"/>.</summary>
+    public Offset Start { get; init; }
+
+    /// <summary>Null before the first upload.</summary>
+    public ManifestLink? Manifest { get; init; }
+
+    /// <summary>The bytes of the ranges that reach beyond <see cref="Start"/>. A leader corrects it after a deletion.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>The tiered end.</summary>
+    public Offset End => Manifest?.End ?? Offset.Zero;
+
+    public bool HasRecords => Start < End;
+}

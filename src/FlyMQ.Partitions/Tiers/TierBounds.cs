@@ -1,0 +1,35 @@
+using FlyMQ.Records;
+using FlyMQ.Storage;
+
+namespace FlyMQ.Partitions.Tiers;
+
+/// <summary>The offsets that the bucket has of a partition, as the metadata says. All of them are committed.</summary>
+/// <param name="Start">Records below it are deleted. It may lie beyond the end.</param>
+/// <param name="End">The tiered end.</param>
+/// <param name="EndEpoch">The leader epoch of the record before it.</param>
+internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch)
+{
+    public bool HasRecords => Start < End;
+
+    /// <summary>Every leader's log reaches this far, and the next upload begins here.</summary>
+    public Offset Next => Offset.Max(Start, End);
+
+    /// <summary>
+    /// The start that clients see. A local start passes the tiered end only if the records between were deleted while
+    /// the partition was not tiered, or were given up as lost. Older ones then go too, so that there is no gap.
+    /// </summary>
+    public Offset StartWith(Offset localStart) => localStart > End ? Offset.Max(localStart, Start) : Start;
+
+    /// <summary>Whether a log lacks committed records, or has others in their place. The bucket wins then.</summary>
+    public bool Contradicts(IPartitionLog log)
+    {
+        // The epoch first, because a log forgets it after its start has risen.
+        var epoch = HasRecords ? log.EpochAt(End - 1) : LeaderEpoch.None;
+        var differs = epoch != LeaderEpoch.None && epoch != EndEpoch && log.StartOffset < End;
+        return log.FenceReason is null && (log.EndOffset < Next || differs);
+    }
+}
+
+/// <summary>A tiered partition's part of a <see cref="ReadView"/>.</summary>
+/// <param name="Loads">Rises when a download has ended, so that waiting readers look again.</param>
+internal sealed record TierView(IRemoteLog Remote, TierBounds Bounds, Offset LocalStart, int Loads);

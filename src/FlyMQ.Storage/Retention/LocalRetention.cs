@@ -1,0 +1,7 @@
+using FlyMQ.Records;
+
+namespace FlyMQ.Storage.Retention;
+
+/// <summary>What each replica of a tiered partition keeps on its disk. −1 is without limit.</summary>
+/// <param name="SavedBelow">The bucket has the records below it. Later ones stay, whatever the limits say.</param>
+internal sealed record LocalRetention(long Ms, long Bytes, Offset SavedBelow);

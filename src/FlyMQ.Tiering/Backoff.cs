@@ -1,0 +1,20 @@
+namespace FlyMQ.Tiering;
+
+/// <summary>The pause after failures. It doubles, and its second half is random, so that retries spread out.</summary>
+internal sealed class Backoff(TierParts parts)
+{
+    private const int MaxDoublings = 5;
+
+    private int _failures;
+    private long _untilMs = long.MinValue;
+
+    public bool IsOver => parts.MonotonicMs() >= Volatile.Read(ref _untilMs);
+
+    public void NoteFailure()
+    {
+        var halfMs = ((long)parts.Options.RetryMs << Math.Min(_failures++, MaxDoublings)) / 2;
+        Volatile.Write(ref _untilMs, parts.MonotonicMs() + halfMs + ((uint)parts.NewId().GetHashCode() % (halfMs + 1)));
+    }
+
+    public void NoteSuccess() => _failures = 0;
+}

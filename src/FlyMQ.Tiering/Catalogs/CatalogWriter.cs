@@ -1,0 +1,137 @@
+using System.Collections.Immutable;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Tiering.Formats;
+
+namespace FlyMQ.Tiering.Catalogs;
+
+/// <summary>
+/// The controller's work: writes and announces catalogs, looks for a stranger's, and begins sweeps. One loop calls it
+/// while the node leads the quorum. A deposed controller that goes on does no harm.
+/// </summary>
+internal sealed class CatalogWriter(NodeTiers tiers)
+{
+    private const int MaxUnknown = 16;
+    private const long FirstSweepMs = 600_000;
+
+    private readonly TierParts _parts = tiers.Parts;
+    private readonly Backoff _backoff = new(tiers.Parts);
+    private ClusterImage? _written;
+    private ObjectId? _toldStranger;
+    private long _nextMs = long.MinValue;
+    private long? _nextSweepMs;
+    private bool _hasFenced;
+    private Task _sweep = Task.CompletedTask;
+
+    private Bucket Bucket => tiers.Bucket;
+
+    public async Task RunOnceAsync()
+    {
+        var (image, nowMs, options) = (_parts.Image(), _parts.MonotonicMs(), _parts.Options);
+        if (image.Tiers is null || nowMs < _nextMs || !_backoff.IsOver)
+        {
+            return;
+        }
+
+        // Nodes may restart more often than sweeps are due.
+        _nextSweepMs ??= nowMs + Math.Min(options.SweepIntervalMs, FirstSweepMs);
+        var sweeps = _sweep.IsCompleted && nowMs >= _nextSweepMs;
+        await (_sweep.IsCompleted ? _sweep : Task.CompletedTask).ConfigureAwait(false);
+        if (
+            !sweeps
+            && image.Tiers.Stranger is null
+            && _written is not null
+            && !CatalogFormat.HasChanged(_written, image)
+        )
+        {
+            return;
+        }
+
+        try
+        {
+            var written = await TryWriteAsync(sweeps).ConfigureAwait(false);
+            _backoff.NoteSuccess();
+            var stranger = _parts.Image().Tiers!.Stranger;
+            if (stranger is { } found && stranger != _toldStranger)
+            {
+                _parts.Events.Stranger(Bucket.Keys.Of(found));
+            }
+
+            (_written, _toldStranger) = (written ?? _written, stranger);
+            _nextMs =
+                _parts.MonotonicMs()
+                + (written is null && stranger is null ? options.RetryMs : options.CatalogIntervalMs);
+            if (written is not null && sweeps)
+            {
+                (_hasFenced, _nextSweepMs) = (false, _parts.MonotonicMs() + options.SweepIntervalMs);
+                _sweep = new Sweep(tiers, written).RunAsync();
+            }
+        }
+        catch (ObjectStoreException e)
+        {
+            _backoff.NoteFailure();
+            _parts.Events.Failed(TierWork.Catalog, e);
+        }
+    }
+
+    /// <inheritdoc cref="Uploading.TierUpkeep.EndAsync"/>
+    public Task EndAsync() => _sweep;
+
+    /// <returns>The image in the catalog; null unless that was announced.</returns>
+    private async Task<ClusterImage?> TryWriteAsync(bool sweeps)
+    {
+        var unknown = UnknownAmong(await ListAsync().ConfigureAwait(false));
+        if (sweeps && !_hasFenced && unknown.IsEmpty)
+        {
+            _hasFenced = await TryCommitAsync(new FenceUploads(_parts.NewId())).ConfigureAwait(false);
+        }
+
+        // The image comes before the reservation. So a cluster that takes the catalog for its own has all that is in it.
+        var image = _parts.Image();
+        var id = new ObjectId(image.Version, _parts.NewId());
+        if (
+            !await TryCommitAsync(new ReserveCatalog(_parts.NewId(), id, unknown)).ConfigureAwait(false)
+            || !_parts.Image().Tiers!.Reserved.Contains(id)
+        )
+        {
+            return null;
+        }
+
+        await Bucket.PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image)).ConfigureAwait(false);
+        // Each of two clusters lists after its write, so at least one sees the other.
+        var listed = await ListAsync().ConfigureAwait(false);
+        if (!listed.Contains(id))
+        {
+            throw new ObjectStoreException(
+                ObjectFault.Missing,
+                $"The bucket does not list {Bucket.Keys.Of(id)}, which it has just taken."
+            );
+        }
+
+        await TryCommitAsync(new AnnounceCatalog(_parts.NewId(), id, UnknownAmong(listed))).ConfigureAwait(false);
+        return _parts.Image().Tiers!.Catalog == id ? image : null;
+    }
+
+    private async Task<bool> TryCommitAsync(MetadataCommand command) =>
+        (await _parts.ProposeAsync(command).ConfigureAwait(false)).IsOk;
+
+    private ImmutableArray<ObjectId> UnknownAmong(List<ObjectId> listed) =>
+        [.. listed.Where(_parts.Image().Tiers!.IsStranger).TakeLast(MaxUnknown)];
+
+    /// <summary>The catalogs from the announced one's version on.</summary>
+    private async Task<List<ObjectId>> ListAsync()
+    {
+        List<ObjectId> catalogs = [];
+        var keys = Bucket.Keys;
+        var after = _parts.Image().Tiers!.Catalog is { } known ? $"{keys.Catalogs}{known.Version:D20}" : null;
+        ObjectPage page;
+        do
+        {
+            page = await Bucket.ListAsync(keys.Catalogs, after).ConfigureAwait(false);
+            catalogs.AddRange(page.Objects.Select(found => keys.CatalogOrNull(found.Key)).OfType<ObjectId>());
+            after = page.HasMore ? page.Objects[^1].Key : null;
+        } while (page.HasMore);
+        return catalogs;
+    }
+}

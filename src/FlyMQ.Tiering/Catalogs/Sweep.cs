@@ -1,0 +1,123 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Records;
+
+namespace FlyMQ.Tiering.Catalogs;
+
+/// <summary>
+/// Deletes the objects that an announced catalog does not need, and that are older than its fence. Nothing else deletes
+/// in the bucket. It leaves keys alone that it does not understand.
+/// </summary>
+/// <remarks>
+/// A later image names only what this one needs, and what was uploaded after the fence. So the verdict on an object
+/// holds for ever, and needs no clock.
+/// </remarks>
+/// <param name="catalog">The image in that catalog.</param>
+internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
+{
+    private const int DeletionsAtOnce = 16;
+
+    private (TopicIdPartition Partition, HashSet<ObjectId>? Needed)? _current;
+    private long _objects;
+    private long _bytes;
+
+    private Bucket Bucket => tiers.Bucket;
+
+    /// <summary>After a failure the next sweep does the rest.</summary>
+    public async Task RunAsync()
+    {
+        try
+        {
+            // Older catalogs go first, so that none is left which names a deleted object.
+            await DeleteAsync(Bucket.Keys.Catalogs, key =>
+                    new(Bucket.Keys.CatalogOrNull(key)?.Version < catalog.Version)
+                )
+                .ConfigureAwait(false);
+            await DeleteAsync(Bucket.Keys.Topics, IsDeadAsync).ConfigureAwait(false);
+            tiers.Parts.Events.Swept(_objects, _bytes);
+        }
+        catch (ObjectStoreException e)
+        {
+            tiers.Parts.Events.Failed(TierWork.Sweep, e);
+        }
+    }
+
+    private async Task DeleteAsync(string prefix, Func<string, ValueTask<bool>> isDead)
+    {
+        for (string? after = null; ; )
+        {
+            var page = await Bucket.ListAsync(prefix, after).ConfigureAwait(false);
+            List<StoredObject> dead = [];
+            foreach (var found in page.Objects)
+            {
+                if (await isDead(found.Key).ConfigureAwait(false))
+                {
+                    dead.Add(found);
+                }
+            }
+
+            foreach (var piece in dead.Chunk(DeletionsAtOnce))
+            {
+                await Task.WhenAll(piece.Select(found => Bucket.DeleteAsync(found.Key))).ConfigureAwait(false);
+                (_objects, _bytes) = (_objects + piece.Length, _bytes + piece.Sum(found => found.Bytes));
+            }
+
+            if (!page.HasMore)
+            {
+                return;
+            }
+
+            after = page.Objects[^1].Key;
+        }
+    }
+
+    private async ValueTask<bool> IsDeadAsync(string key)
+    {
+        if (Bucket.Keys.OwnerOrNull(key) is not var (partition, id) || id.Version >= catalog.Tiers!.Fence)
+        {
+            return false;
+        }
+
+        // A listing has a partition's keys together.
+        if (_current?.Partition != partition)
+        {
+            _current = (partition, await TryFindNeededAsync(partition).ConfigureAwait(false));
+        }
+
+        return _current.Value.Needed?.Contains(id) == false;
+    }
+
+    /// <returns>Null if the partition's manifest or one of its pages is missing or damaged.</returns>
+    private async Task<HashSet<ObjectId>?> TryFindNeededAsync(TopicIdPartition partition)
+    {
+        if (
+            catalog.TopicOrNull(partition.TopicId)?.PointerOrNull(partition.Partition)
+            is not { Manifest: { } link } pointer
+        )
+        {
+            return [];
+        }
+
+        // The next upload takes the producers from the manifest, even if all its records are deleted.
+        HashSet<ObjectId> needed = [link.Id];
+        try
+        {
+            var entries = pointer.HasRecords
+                ? (await Bucket.GetManifestAsync(partition, link).ConfigureAwait(false)).From(pointer.Start).Entries
+                : [];
+            foreach (var entry in entries)
+            {
+                needed.Add(entry.Id);
+                var ranges = entry.IsPage ? await Bucket.GetPageAsync(partition, entry).ConfigureAwait(false) : [];
+                needed.UnionWith(ranges.Where(range => range.End > pointer.Start).Select(range => range.Id));
+            }
+
+            return needed;
+        }
+        catch (ObjectStoreException e) when (e.Fault is ObjectFault.Missing or ObjectFault.Damaged)
+        {
+            tiers.Parts.Events.Failed(TierWork.Sweep, e);
+            return null;
+        }
+    }
+}

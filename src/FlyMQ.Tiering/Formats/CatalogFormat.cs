@@ -1,0 +1,31 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Tiers;
+
+namespace FlyMQ.Tiering.Formats;
+
+/// <summary>A catalog is the metadata image without its secrets: the users' keys, and the bytes that salts come from.</summary>
+internal static class CatalogFormat
+{
+    public static ReadOnlyMemory<byte> Encode(ObjectId id, ClusterImage image)
+    {
+        var kept = image with { Users = image.Users.Clear(), Secret = [], Recent = RecentCommands.None };
+        return ObjectFrame.Encode(ObjectKind.Catalog, id, ImageCodec.Encode(kept), static (w, bytes) =>
+            w.Bytes(bytes.Span)
+        );
+    }
+
+    /// <exception cref="MetadataFormatException"/>
+    public static ClusterImage Decode(ObjectId id, ReadOnlySpan<byte> bytes) =>
+        ObjectFrame.Decode(ObjectKind.Catalog, id, bytes, static (ref MetadataReader r) =>
+            ImageCodec.Decode(r.Bytes().AsSpan())
+        );
+
+    /// <summary>Whether a later image differs in something that a catalog is for. Heartbeats and catalogs do not count.</summary>
+    public static bool HasChanged(ClusterImage written, ClusterImage image) =>
+        !ReferenceEquals(written.Topics, image.Topics)
+        || !ReferenceEquals(written.Configs, image.Configs)
+        || !ReferenceEquals(written.Acls, image.Acls)
+        || !ReferenceEquals(written.Quotas, image.Quotas)
+        || !ReferenceEquals(written.Schemas, image.Schemas);
+}

@@ -1,0 +1,99 @@
+using FlyMQ.Partitions;
+using FlyMQ.Records;
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Tiering;
+
+/// <summary>The kinds of work that can fail.</summary>
+internal enum TierWork
+{
+    Upload,
+    Download,
+    Catalog,
+    Sweep,
+}
+
+/// <summary>The log lines of tiering (ids 9000–9099), and its count of failures. Any thread.</summary>
+internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
+{
+    /// <summary>In an outage every partition fails, again and again.</summary>
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
+
+    /// <summary>Longer than a call that hangs and the longest pause after it.</summary>
+    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
+
+    private readonly Lock _gate = new();
+    private readonly long[] _failures = new long[Enum.GetValues<TierWork>().Length];
+    private readonly Dictionary<(TierWork, ObjectFault?), long> _loggedAt = [];
+
+    /// <summary>Some work has failed in the last two minutes.</summary>
+    public bool HasFailed
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _loggedAt.Values.Any(at => time.GetElapsedTime(at) < Recent);
+            }
+        }
+    }
+
+    public long FailuresOf(TierWork work) => Volatile.Read(ref _failures[(int)work]);
+
+    /// <summary>Counts a failure. Of each kind, one in ten seconds is logged.</summary>
+    public void Failed(TierWork work, IOException error, Partition? partition = null)
+    {
+        var kind = (work, (error as ObjectStoreException)?.Fault);
+        lock (_gate)
+        {
+            _failures[(int)work]++;
+            if (_loggedAt.TryGetValue(kind, out var at) && time.GetElapsedTime(at) < Quiet)
+            {
+                return;
+            }
+
+            _loggedAt[kind] = time.GetTimestamp();
+        }
+
+        var level = kind.Fault is ObjectFault.Unreachable ? LogLevel.Warning : LogLevel.Error;
+        var subject = partition is null ? "the cluster" : $"{partition.Topic}-{partition.Id.Partition}";
+        Failed(level, work, subject, error.Message);
+    }
+
+    [LoggerMessage(
+        9001,
+        LogLevel.Error,
+        "Another cluster with this id has written the catalog {Key}. Uploads, retention and sweeps of tiered topics stop."
+    )]
+    public partial void Stranger(string key);
+
+    [LoggerMessage(
+        9002,
+        LogLevel.Warning,
+        "The log of {Topic}-{Partition} lacks records that the bucket has. It is emptied, and begins again at offset {Offset}."
+    )]
+    public partial void BucketWins(string topic, int partition, Offset offset);
+
+    [LoggerMessage(
+        9003,
+        LogLevel.Error,
+        "The log of {Topic}-{Partition} differs from the bucket below offset {Offset}, and no unclean election explains it. It keeps its records, and does not lead."
+    )]
+    public partial void KeepsOtherRecords(string topic, int partition, Offset offset);
+
+    [LoggerMessage(9004, LogLevel.Information, "The sweep has deleted {Objects} objects with {Bytes} bytes.")]
+    public partial void Swept(long objects, long bytes);
+
+    [LoggerMessage(
+        9005,
+        LogLevel.Error,
+        "The topic {Topic} is tiered, and this node's settings name no bucket. The node neither uploads nor deletes its records, and cannot read the tiered ones."
+    )]
+    public partial void NoBucket(string topic);
+
+    [LoggerMessage(
+        EventId = 9000,
+        Message = "Tiered storage: {Work} for {Subject} has failed, and is tried again. {Reason}"
+    )]
+    private partial void Failed(LogLevel level, TierWork work, string subject, string reason);
+}

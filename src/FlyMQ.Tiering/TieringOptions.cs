@@ -1,0 +1,38 @@
+namespace FlyMQ.Tiering;
+
+/// <summary>The settings of tiered storage, without those of the bucket. Times in milliseconds, sizes in bytes.</summary>
+internal sealed record TieringOptions
+{
+    /// <summary>Records are uploaded after so long, even if their segment is still open.</summary>
+    public long MaxLagMs { get; init; } = 3_600_000;
+
+    /// <summary>The memory for what readers have downloaded.</summary>
+    public long CacheBytes { get; init; } = 256 << 20;
+
+    /// <summary>The least time between two catalogs. Local files wait for one.</summary>
+    public long CatalogIntervalMs { get; init; } = 60_000;
+
+    /// <summary>The time between two sweeps, which delete the objects that nobody needs.</summary>
+    public long SweepIntervalMs { get; init; } = 3_600_000;
+
+    /// <summary>The time between two rounds of a node's upkeep. Each joins its commits into one command.</summary>
+    public int RoundMs { get; init; } = 1000;
+
+    /// <summary>The time between two looks at a partition's retention.</summary>
+    public long RetentionIntervalMs { get; init; } = 60_000;
+
+    /// <summary>The pause after a first failure. It doubles, up to 32 times that.</summary>
+    public int RetryMs { get; init; } = 1000;
+
+    /// <summary>A range is in memory while it is uploaded. It is larger only if its one batch is.</summary>
+    public int RangeBytes { get; init; } = 8 << 20;
+
+    /// <summary>The unit in which a range is checked, downloaded and cached.</summary>
+    public int BlockBytes { get; init; } = 1 << 20;
+
+    /// <summary>The most ranges that one manifest adds.</summary>
+    public int RangesOfUpload { get; init; } = 32;
+
+    /// <summary>A manifest with more ranges moves so many into a page.</summary>
+    public int RangesOfPage { get; init; } = 512;
+}

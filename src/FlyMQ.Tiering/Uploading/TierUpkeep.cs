@@ -1,0 +1,188 @@
+using System.Collections.Concurrent;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Tiering.Uploading;
+
+/// <summary>
+/// A node's work for its tiered partitions: uploads, commits, retention, and the restart of a leader that the bucket
+/// contradicts. One loop calls it, a round at a time. A round never waits for the bucket.
+/// </summary>
+internal sealed class TierUpkeep(NodeTiers tiers)
+{
+    private const int MaxUploads = 8;
+    private const int RangesInMemory = 4;
+    private const int ChangesOfCommand = 2000;
+
+    private readonly TierParts _parts = tiers.Parts;
+    private readonly UploadSlots _slots = new(RangesInMemory, tiers.Parts.Options.RangeBytes);
+    private readonly ConcurrentQueue<LedTier> _due = new();
+    private readonly List<Task> _uploaders = [];
+    private readonly Dictionary<TieredLog, Task> _restarts = [];
+    private readonly HashSet<TopicIdPartition> _toldOfOtherRecords = [];
+    private Dictionary<TieredLog, LedTier> _led = [];
+    private volatile bool _hasFoundBucket;
+
+    public async Task RunOnceAsync()
+    {
+        CollectEnded();
+        tiers.Cache.Trim();
+        _slots.Trim();
+        var image = _parts.Image();
+        Dictionary<TieredLog, LedTier> led = [];
+        foreach (var log in tiers.Logs())
+        {
+            if (image.Tiers is { Catalog: { } catalog, Stranger: null })
+            {
+                log.OnCatalog(catalog);
+            }
+
+            if (log.Partition.View is { IsLeader: true } view)
+            {
+                var known = _led.GetValueOrDefault(log);
+                led[log] = known?.Epoch == view.LeaderEpoch ? known : new LedTier(log, view.LeaderEpoch, tiers);
+            }
+            else
+            {
+                log.ForgetLeadership();
+                RestartIfElected(log, image);
+            }
+        }
+
+        _led = led;
+        if (image.Tiers?.Stranger is null)
+        {
+            await CommitAsync().ConfigureAwait(false);
+        }
+
+        BeginUploads(mayUpload: _parts.Image().Tiers is { Catalog: not null, Stranger: null });
+        foreach (var partition in led.Keys.Select(log => log.Partition))
+        {
+            // A failure is logged there, and the next round tries again.
+            if (partition.View.LogStartOffset is var start && start > partition.Log.StartOffset)
+            {
+                await partition.AdvanceLocalStartAsync(start, AppendOrigin.Coordinator).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Waits for the work that goes on between rounds. Called once <see cref="TierParts.Stopping"/> is cancelled.</summary>
+    public Task EndAsync() => Task.WhenAll([.. _uploaders, .. _restarts.Values]);
+
+    // Throws what that work has not expected.
+    private void CollectEnded()
+    {
+        _uploaders.RemoveAll(HasEnded);
+        foreach (var (log, _) in _restarts.Where(restart => HasEnded(restart.Value)).ToList())
+        {
+            _restarts.Remove(log);
+        }
+
+        static bool HasEnded(Task work)
+        {
+            if (!work.IsCompleted)
+            {
+                return false;
+            }
+
+            work.GetAwaiter().GetResult();
+            return true;
+        }
+    }
+
+    private async Task CommitAsync()
+    {
+        List<(LedTier Led, TierChange Change)> changes = [];
+        foreach (var led in _led.Values)
+        {
+            // Retention first, because its count of bytes is for the manifest before the upload.
+            changes.AddRange(
+                ((TierChange?[])[led.PlanRetention(), led.Uncommitted]).OfType<TierChange>().Select(c => (led, c))
+            );
+        }
+
+        foreach (var piece in changes.Chunk(ChangesOfCommand))
+        {
+            var command = new CommitTier(_parts.NewId(), [.. piece.Select(each => each.Change)]);
+            if (await _parts.ProposeAsync(command).ConfigureAwait(false) is not { IsOk: true } result)
+            {
+                // The outcome is unknown. A change names its revision, so proposing it again does no harm.
+                return;
+            }
+
+            foreach (var (place, (led, change)) in piece.Index())
+            {
+                if (change.Manifest is not null)
+                {
+                    led.OnCommit(result.Items[place].Error == ErrorCode.None);
+                }
+            }
+        }
+    }
+
+    private void BeginUploads(bool mayUpload)
+    {
+        foreach (var led in _led.Values.Where(led => led.TryBeginUpload(mayUpload)))
+        {
+            _due.Enqueue(led);
+        }
+
+        while (_uploaders.Count < MaxUploads && !_due.IsEmpty)
+        {
+            _uploaders.Add(UploadAllAsync());
+        }
+    }
+
+    private async Task UploadAllAsync()
+    {
+        while (_due.TryDequeue(out var led))
+        {
+            await led.UploadAsync(_slots, FindBucketAsync).ConfigureAwait(false);
+        }
+    }
+
+    // A node whose settings name another bucket would commit objects that no other node finds.
+    private async Task FindBucketAsync()
+    {
+        if (!_hasFoundBucket)
+        {
+            await tiers.Bucket.FindAsync(_parts.Image().Tiers!.Catalog!.Value).ConfigureAwait(false);
+            _hasFoundBucket = true;
+        }
+    }
+
+    /// <summary>An elected replica whose log contradicts the bucket is emptied, and then skips to the tiered end.</summary>
+    private void RestartIfElected(TieredLog log, ClusterImage image)
+    {
+        var (partition, bounds) = (log.Partition, log.Bounds);
+        if (
+            image.PartitionOrNull(partition.Id) is not { } state
+            || state.Leader != _parts.NodeId
+            || partition.Follower is not { } role
+            || role.Epoch != state.LeaderEpoch
+            || _restarts.ContainsKey(log)
+            || partition.Cuts % 2 == 1
+            || !bounds.Contradicts(partition.Log)
+        )
+        {
+            return;
+        }
+
+        if (partition.Log.EndOffset == Offset.Zero)
+        {
+            _restarts[log] = partition.TryLoadProducers() ? role.SkipToTieredEndAsync(log) : Task.CompletedTask;
+        }
+        else if (partition.Log.EndOffset < bounds.Next || partition.MayCutCommitted)
+        {
+            _parts.Events.BucketWins(partition.Topic, partition.Id.Partition, bounds.Next);
+            _parts.Discard(partition, role.Epoch);
+        }
+        else if (_toldOfOtherRecords.Add(partition.Id))
+        {
+            _parts.Events.KeepsOtherRecords(partition.Topic, partition.Id.Partition, bounds.End);
+        }
+    }
+}

@@ -1,0 +1,186 @@
+using System.Collections.Immutable;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions;
+using FlyMQ.Partitions.Tiers;
+using FlyMQ.Records;
+using FlyMQ.Tiering.Formats;
+
+namespace FlyMQ.Tiering.Uploading;
+
+/// <summary>
+/// One upload of a leader: some ranges from the tiered end on, and then a manifest. It changes nothing until its
+/// <see cref="TierChange"/> is committed, and the sweep deletes the objects of one that never is.
+/// </summary>
+/// <param name="view">The leader's. The upload ends at its last stable offset at the latest.</param>
+internal sealed class Upload(
+    NodeTiers tiers,
+    UploadSlots slots,
+    Partition partition,
+    TierPointer pointer,
+    ReadView view
+)
+{
+    private readonly TierParts _parts = tiers.Parts;
+    private readonly long _version = tiers.Parts.Image().Version;
+    private readonly long _nowMs = partition.NowMs();
+    private readonly List<ManifestEntry> _ranges = [];
+    private readonly List<EpochStart> _epochs = [];
+
+    /// <returns>Null if there was nothing to upload.</returns>
+    /// <exception cref="IOException">The bucket or the log has failed.</exception>
+    public async Task<TierChange?> RunAsync(Offset upTo)
+    {
+        var start = Offset.Max(pointer.Start, view.LogStartOffset);
+        var from = Offset.Max(pointer.End, start);
+        var before = (await LoadPreviousAsync(start).ConfigureAwait(false)).From(start);
+        _epochs.AddRange(before.Epochs);
+        var producers = new TieredProducers(_parts.Producers, before.Producers, _nowMs);
+        await PutRangesAsync(from, Offset.Min(upTo, view.LastStableOffset), producers).ConfigureAwait(false);
+        if (_ranges.Count == 0)
+        {
+            return null;
+        }
+
+        var entries = await PutPagesAsync([.. before.Entries, .. _ranges]).ConfigureAwait(false);
+        var (id, end) = (NewId(), _ranges[^1].End);
+        var manifest = new Manifest(entries, [.. _epochs], producers.Snapshot());
+        var bytes = ObjectFrame.Encode(ObjectKind.Manifest, id, manifest, Manifest.Write);
+        await PutAsync(end, id, ObjectKind.Manifest, bytes).ConfigureAwait(false);
+        return new TierChange(partition.Id, view.LeaderEpoch, pointer.Revision, start)
+        {
+            Manifest = new ManifestLink(id, bytes.Length, end, _epochs[^1].Epoch),
+            Bytes = _ranges.Sum(range => range.Bytes),
+        };
+    }
+
+    private async Task<Manifest> LoadPreviousAsync(Offset start)
+    {
+        // After a gap the producers may have gone on, and an old sequence would have their next batches refused.
+        if (pointer.Manifest is not { } link || start > pointer.End)
+        {
+            return Manifest.Empty;
+        }
+
+        try
+        {
+            return await tiers.Bucket.GetManifestAsync(partition.Id, link).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException e)
+            when (start == pointer.End && e.Fault is ObjectFault.Missing or ObjectFault.Damaged)
+        {
+            // DeleteRecords up to the tiered end is the way out of a lost manifest.
+            return Manifest.Empty;
+        }
+    }
+
+    private async Task PutRangesAsync(Offset from, Offset upTo, TieredProducers producers)
+    {
+        List<Task> puts = [];
+        try
+        {
+            while (
+                from < upTo
+                && _ranges.Count < _parts.Options.RangesOfUpload
+                && !producers.IsFull
+                && partition.View.LeaderEpoch == view.LeaderEpoch
+                && !puts.Exists(put => put.IsFaulted)
+            )
+            {
+                var slot = await slots.TakeAsync().ConfigureAwait(false);
+                var range = new RangeBuffer(from, slot, _parts.Options);
+                (ManifestEntry Entry, ReadOnlyMemory<byte> Index)? read = null;
+                try
+                {
+                    read = await ReadAsync(range, upTo, producers).ConfigureAwait(false);
+                }
+                finally
+                {
+                    puts.Add(PutRangeAsync(range, slot, read));
+                }
+
+                if (read is not var (entry, _))
+                {
+                    break;
+                }
+
+                _ranges.Add(entry);
+                from = entry.End;
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(puts).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<(ManifestEntry Entry, ReadOnlyMemory<byte> Index)?> ReadAsync(
+        RangeBuffer range,
+        Offset upTo,
+        TieredProducers producers
+    )
+    {
+        _parts.Stopping.ThrowIfCancellationRequested();
+        (ManifestEntry, ReadOnlyMemory<byte>)? described = null;
+        await _parts
+            .OnDiskAsync(() =>
+            {
+                range.Fill(partition, upTo);
+                for (var reader = new RecordBatchReader(range.Data); reader.MoveNext(); )
+                {
+                    var header = reader.Header;
+                    producers.Apply(reader.Current, header);
+                    if (_epochs.Count == 0 || header.LeaderEpoch > _epochs[^1].Epoch)
+                    {
+                        _epochs.Add(new EpochStart(header.LeaderEpoch, header.BaseOffset));
+                    }
+                }
+
+                described = range.Data.IsEmpty ? null : range.Describe(partition, view, NewId(), _nowMs);
+            })
+            .ConfigureAwait(false);
+        return described;
+    }
+
+    /// <summary>Gives the slot back in any case.</summary>
+    private async Task PutRangeAsync(
+        RangeBuffer range,
+        byte[] slot,
+        (ManifestEntry Entry, ReadOnlyMemory<byte> Index)? read
+    )
+    {
+        try
+        {
+            if (read is var (entry, index))
+            {
+                await Task.WhenAll(
+                        PutAsync(entry.Base, entry.Id, ObjectKind.Data, range.Data),
+                        PutAsync(entry.Base, entry.Id, ObjectKind.Index, index)
+                    )
+                    .ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            slots.GiveBack(slot);
+        }
+    }
+
+    private async Task<ImmutableArray<ManifestEntry>> PutPagesAsync(ImmutableArray<ManifestEntry> entries)
+    {
+        var size = _parts.Options.RangesOfPage;
+        for (var pages = entries.Count(entry => entry.IsPage); entries.Length - pages > size; pages++)
+        {
+            var (id, ranges) = (NewId(), entries.Slice(pages, size));
+            var bytes = ObjectFrame.Encode(ObjectKind.Page, id, ranges, ManifestEntry.WriteAll);
+            await PutAsync(ranges[0].Base, id, ObjectKind.Page, bytes).ConfigureAwait(false);
+            entries = entries.RemoveRange(pages, size).Insert(pages, ManifestEntry.OfPage(id, ranges, bytes.Length));
+        }
+
+        return entries;
+    }
+
+    private async Task PutAsync(Offset offset, ObjectId id, ObjectKind kind, ReadOnlyMemory<byte> bytes) =>
+        await tiers.Bucket.PutAsync(tiers.Bucket.Keys.Of(partition.Id, offset, id, kind), bytes).ConfigureAwait(false);
+
+    private ObjectId NewId() => new(_version, _parts.NewId());
+}

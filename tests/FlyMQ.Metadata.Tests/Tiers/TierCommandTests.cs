@@ -1,0 +1,150 @@
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Metadata.Tests.Tiers;
+
+public sealed class TierCommandTests
+{
+    private static readonly Guid TopicId = Guid.NewGuid();
+
+    private ClusterImage _image = ClusterImage.Empty;
+
+    public TierCommandTests()
+    {
+        Apply(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
+        var topic = new NewTopic(
+            TopicId,
+            "orders",
+            false,
+            [
+                [1],
+            ],
+            Some.Configs(("remote.storage.enable", "true"))
+        );
+        Apply(new CreateTopics(Guid.NewGuid(), [topic]));
+    }
+
+    private TopicImage Topic => _image.TopicsById[TopicId];
+
+    private TierPointer Pointer => Topic.Pointers[0];
+
+    [Fact]
+    public void An_upload_counts_once_and_only_in_its_leader_epoch_and_after_the_fence()
+    {
+        var (first, beforeFence) = (UploadTo(10), _image.Version);
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, Commit(first with { LeaderEpoch = new(77) }));
+        Assert.Equal(ErrorCode.None, Commit(first));
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, Commit(first));
+        Assert.Equal(ErrorCode.InvalidRequest, Commit(UploadTo(10)));
+
+        Apply(new FenceUploads(Guid.NewGuid()));
+
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, Commit(UploadTo(20, beforeFence)));
+        Assert.Equal(ErrorCode.None, Commit(UploadTo(20)));
+        Assert.Equal((20, 200), (Pointer.End.Value, Pointer.Bytes));
+    }
+
+    [Fact]
+    public void The_start_never_falls_and_ends_no_upload()
+    {
+        var upload = UploadTo(10);
+
+        Assert.Equal(ErrorCode.None, Commit(upload with { Manifest = null, Start = new(4), Bytes = -1 }));
+
+        Assert.Equal(ErrorCode.None, Commit(upload));
+        Assert.Equal((4, 10), (Pointer.Start.Value, Pointer.End.Value));
+    }
+
+    [Fact]
+    public void Switching_off_needs_consent_and_an_upload_from_before_does_not_count_afterwards()
+    {
+        var upload = UploadTo(10);
+        Assert.Equal(ErrorCode.InvalidConfig, Set("remote.storage.enable", "false"));
+        Set("remote.log.delete.on.disable", "true");
+
+        Assert.Equal(ErrorCode.None, Set("remote.storage.enable", "false"));
+
+        Assert.Empty(Topic.Pointers);
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Commit(upload));
+        Set("remote.storage.enable", "true");
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, Commit(upload));
+    }
+
+    [Fact]
+    public void Only_a_catalog_that_was_never_reserved_and_is_not_older_than_the_announced_one_is_a_strangers()
+    {
+        var (older, announced, unannounced, foreign, next) = (IdAt(4), IdAt(5), IdAt(6), IdAt(5), IdAt(9));
+        Apply(new ReserveCatalog(Guid.NewGuid(), unannounced, []));
+        Apply(new ReserveCatalog(Guid.NewGuid(), announced, []));
+        Apply(new AnnounceCatalog(Guid.NewGuid(), announced, [unannounced]));
+        Apply(new ReserveCatalog(Guid.NewGuid(), next, [older, announced, unannounced]));
+        Assert.Equal((announced, null), (_image.Tiers!.Catalog, _image.Tiers.Stranger));
+
+        Apply(new AnnounceCatalog(Guid.NewGuid(), next, [foreign]));
+
+        Assert.Equal((announced, foreign), (_image.Tiers.Catalog, _image.Tiers.Stranger));
+        Assert.Equal(ErrorCode.InconsistentClusterId, Commit(UploadTo(10)));
+    }
+
+    [Fact]
+    public void Pointers_and_catalogs_are_in_snapshots_and_new_partitions_get_a_pointer()
+    {
+        Commit(UploadTo(10) with { Start = new(3) });
+        Apply(new FenceUploads(Guid.NewGuid()));
+        Apply(new AnnounceCatalog(Guid.NewGuid(), IdAt(5), []));
+        Apply(new ReserveCatalog(Guid.NewGuid(), IdAt(6), []));
+        Apply(new ReserveCatalog(Guid.NewGuid(), IdAt(7), [IdAt(8)]));
+        Apply(
+            new CreatePartitions(
+                Guid.NewGuid(),
+                [
+                    new NewPartitions(
+                        TopicId,
+                        1,
+                        [
+                            [1],
+                        ]
+                    ),
+                ]
+            )
+        );
+
+        var read = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
+
+        Assert.Equal(
+            [Pointer, new TierPointer(_image.Version, _image.Version)],
+            read.TopicsById[TopicId].Pointers.ToArray()
+        );
+        Assert.Equal(_image.Tiers!.Reserved.ToArray(), read.Tiers!.Reserved.ToArray());
+        Assert.Equal(_image.Tiers, read.Tiers with { Reserved = _image.Tiers.Reserved });
+        Assert.Same(_image.Schemas, read.Schemas);
+    }
+
+    private static ObjectId IdAt(long version) => new(version, Guid.NewGuid());
+
+    private TierChange UploadTo(long end, long? version = null) =>
+        new(new(TopicId, 0), Topic.Partitions[0].LeaderEpoch, Pointer.Revision, Offset.Zero)
+        {
+            Manifest = new(IdAt(version ?? _image.Version), 50, new(end), new(0)),
+            Bytes = 100,
+        };
+
+    private ErrorCode Commit(TierChange change) => Apply(new CommitTier(Guid.NewGuid(), [change]));
+
+    private ErrorCode Set(string key, string value) =>
+        Apply(
+            new AlterConfigs(
+                Guid.NewGuid(),
+                [new(ConfigResource.Topic("orders"), false, [new(key, ConfigOperation.Set, value)])]
+            )
+        );
+
+    private ErrorCode Apply(MetadataCommand command)
+    {
+        (_image, var result) = MetadataStateMachine.Apply(_image, command);
+        return result.OutcomeOf(0).Error;
+    }
+}
