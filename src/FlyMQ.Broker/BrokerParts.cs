@@ -14,11 +14,12 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
-using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
+using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Sasl;
 using FlyMQ.Storage;
+using FlyMQ.Tiering;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker;
@@ -120,6 +121,15 @@ public sealed record BrokerParts
 
     /// <summary>Checks the records of topics that ask for it; null in a broker without a schema registry.</summary>
     internal NewSchemaCheck? SchemaChecks { get; init; }
+
+    /// <summary>Makes the bucket of tiered storage, at its first use. The broker disposes it. Null without one, and no topic can be tiered then.</summary>
+    internal Func<IObjectStore>? NewObjectStore { get; init; }
+
+    /// <summary>The folder of all keys in that bucket.</summary>
+    internal string ObjectPrefix { get; init; } = "";
+
+    /// <summary>Null for the defaults.</summary>
+    internal TieringOptions? Tiering { get; init; }
 
     public required TimeProvider Time { get; init; }
 

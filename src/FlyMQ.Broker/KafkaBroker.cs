@@ -28,6 +28,7 @@ using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Broker.Transactions;
@@ -84,6 +85,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly ShareServices _sharing;
     private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
+    private volatile TierServices? _tiering;
     private bool _stopped;
 
     public KafkaBroker(BrokerParts parts)
@@ -92,7 +94,10 @@ public sealed class KafkaBroker : IAsyncDisposable
         _heavy = new HeavyWork(parts.Work.HeavyPlaces) { Guard = parts.Guard, OpenedBytes = parts.Work.OpenedBytes };
         _partitions = new PartitionSet(parts.Measuring);
         _local = new LocalPartitions(
-            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed);
+            parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed)
+        {
+            StartTiering = () => (_tiering = NewTiering(parts)).Tiers,
+        };
         _readers = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets), Trails = new FetchTrails(parts.Work.FirstOffsets) } };
         var groupMetrics = parts.Nodes is null ? _readers : new GroupMetrics(_partitions.Traffic);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers) { NodeId = parts.NodeId };
@@ -154,6 +159,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     internal ShareServices Sharing => _sharing;
 
+    /// <summary>Null until the cluster tiers a topic.</summary>
+    internal TierServices? Tiering => _tiering;
+
     internal TransactionMemory TransactionMemory => _transactions.Coordinator.Memory;
 
     /// <inheritdoc cref="GroupCoordinator.NearlyFullMemory"/>
@@ -184,7 +192,11 @@ public sealed class KafkaBroker : IAsyncDisposable
     public bool ConnectionsLackMemory => !_memory.HasRoomForConnection(isEncrypted: _parts.Listeners.All(l => l.Protocol.IsEncrypted));
 
     /// <summary>Lets go of memory that is only kept for the next request.</summary>
-    public void GiveBackMemory() => _listeners.GiveBackMemory();
+    public void GiveBackMemory()
+    {
+        _listeners.GiveBackMemory();
+        _tiering?.Tiers.Cache.Trim(isShort: true);
+    }
 
     /// <inheritdoc cref="ClientListeners.AbortAll"/>
     internal void AbortConnections() => _listeners.AbortAll();
@@ -321,6 +333,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
         await _arrivals.DisposeAsync().ConfigureAwait(false);
         await _local.DisposeAsync().ConfigureAwait(false);
+        await EndTieringAsync().ConfigureAwait(false);
         await canaryEnded.ConfigureAwait(false);
         await drained.ConfigureAwait(false);
         if (_cluster is null)
@@ -343,6 +356,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             await _groups.DisposeAsync().ConfigureAwait(false);
             await _arrivals.DisposeAsync().ConfigureAwait(false);
             await _local.DisposeAsync().ConfigureAwait(false);
+            await EndTieringAsync().ConfigureAwait(false);
         }
 
         await _listeners.DisposeAsync().ConfigureAwait(false);
@@ -360,6 +374,14 @@ public sealed class KafkaBroker : IAsyncDisposable
         };
         return new ShareServices(shared, _groups, _fetching, parts.Logs, _readers.Measured.LabelOf);
     }
+
+    private TierServices NewTiering(BrokerParts parts) => new(
+        parts.Metadata,
+        _local,
+        new TierSettings(parts.NodeId, parts.NewObjectStore, parts.ObjectPrefix, parts.Tiering ?? new(), parts.Producers, parts.Time, parts.Loggers.CreateLogger("FlyMQ.Tiering")),
+        parts.Failed);
+
+    private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
@@ -397,7 +419,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var proposals = new TopicProposals(parts.Metadata, changes, _local, Guid.NewGuid);
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
-        var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid);
+        var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null };
         var aclChanges = new AclChanges(changes);
         var produce = new ProduceHandler(_producing);
         return apis
@@ -435,7 +457,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeGroupsHandler(_groups))
             .Add(new ListGroupsHandler(_groups))
             .Add(new DeleteGroupsHandler(_groups))
-            .Add(Changing(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid)))
+            .Add(Changing(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null }))
             .Add(Changing(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)))
             .Add(Changing(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))
             .Add(new DescribeConfigsHandler(parts.Metadata, parts.Configs, logLevels, parts.Work))

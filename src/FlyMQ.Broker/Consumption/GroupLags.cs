@@ -207,7 +207,11 @@ internal sealed class GroupLags : IAsyncDisposable
         position.Next = next.Value;
         if (position.Place?.Holds(next) != true)
         {
-            if (partition.Log.Locate(next, mayReadFiles: false) is { } place)
+            if (partition.Remote is { } remote && next < partition.Log.StartOffset)
+            {
+                position.Place = remote.Estimate(next);
+            }
+            else if (partition.Log.Locate(next, mayReadFiles: false) is { } place)
             {
                 position.Place = From(next, place);
             }
@@ -244,6 +248,12 @@ internal sealed class GroupLags : IAsyncDisposable
 
     // A group that stands in a gap of a compacted log reads the batch after it next.
     private static BatchPlace From(Offset next, BatchPlace place) => place.BaseOffset > next ? place with { BaseOffset = next } : place;
+
+    // The local log of a tiered partition does not know how much the bucket has, so only the time counts.
+    private static double? HeadroomSeconds(Partition partition, Offset next, BatchPlace place, long nowMs) =>
+        partition.Remote is null ? partition.Log.RetentionHeadroomSeconds(next, place)
+        : partition.Log.Config is { Delete: true, RetentionMs: >= 0 } config ? Math.Max(0, place.SegmentMaxTimestampMs + (double)config.RetentionMs - nowMs) / 1000
+        : null;
 
     private bool IsOther(GroupFigures group) => ReferenceEquals(group.Counters, _others);
 
@@ -335,7 +345,7 @@ internal sealed class GroupLags : IAsyncDisposable
                 committed,
                 place?.TimestampMs >= 0 ? Math.Max(dueSeconds, (nowMs - place.TimestampMs) / 1000.0) : null,
                 arrivalSeconds,
-                place is null ? null : partition.Log.RetentionHeadroomSeconds(next, place),
+                place is null ? null : HeadroomSeconds(partition, next, place, nowMs),
                 trend,
                 keepsUp: arrivalSeconds <= (keepsUpSeconds ?? ReadingPace.TwoCommitsSeconds)));
         }

@@ -25,6 +25,9 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     /// <summary>An answer with so many batches of the tails is full, however few bytes they have.</summary>
     private const int MaxHeldBatches = 16_384;
 
+    /// <summary>A fetch without any record waits this long for the bucket, even if its client asks for less. Tools take an empty answer for the end.</summary>
+    private const int BucketWaitMs = 2000;
+
     /// <summary>A fetch looks this often whether its client may still wait.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
@@ -40,6 +43,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private bool _mustAnswerNow;
     private bool _foundPartitions;
     private int _missing;
+    private int _loading;
 
     /// <summary>True while the client wants to wait for more bytes than there are, and has a partition that may bring them.</summary>
     public bool ShouldWait => LackingBytes > 0 && !_mustAnswerNow && _foundPartitions && context.Client.MayWait && TimeLeft > TimeSpan.Zero;
@@ -51,10 +55,14 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     public bool IsReplica => IsOfReplica(request);
 
     // A client may ask for more bytes than an answer may hold. Then a full answer is enough.
-    private long LackingBytes => Math.Min(request.MinBytes, _maxBytes) - _readableBytes;
+    private long LackingBytes => AwaitsBucket && (request.MinBytes <= 0 || LeftOf(request.MaxWaitMs) == TimeSpan.Zero) ? 1 : Math.Min(request.MinBytes, _maxBytes) - _readableBytes;
+
+    private bool AwaitsBucket => _loading > 0 && _bytes == 0;
+
+    private TimeSpan TimeLeft => LeftOf(request.MaxWaitMs) is var left && left == TimeSpan.Zero && AwaitsBucket ? LeftOf(BucketWaitMs) : left;
 
     // Whole milliseconds, rounded up, and never negative: timers cut fractions off, and take -1 for a wait without an end.
-    private TimeSpan TimeLeft => TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling(request.MaxWaitMs - services.Time.GetElapsedTime(_began).TotalMilliseconds)));
+    private TimeSpan LeftOf(int waitMs) => TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling(waitMs - services.Time.GetElapsedTime(_began).TotalMilliseconds)));
 
     private static bool IsOfReplica(FetchRequest request) => request.ReplicaId >= 0 || request.ReplicaState is { ReplicaId: >= 0 };
 
@@ -175,7 +183,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     private void ReadAgain()
     {
-        (_bytes, _heldBatches, _readableBytes) = (0, 0, 0);
+        (_bytes, _heldBatches, _readableBytes, _loading) = (0, 0, 0, 0);
         for (var i = 0; i < _slots.Length; i++)
         {
             if (HasToBeReadAgain(_slots[i]))
@@ -186,7 +194,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     }
 
     // Compares the partition's state instead of asking the waiter: more partitions may have changed since one of them woke this fetch.
-    private static bool HasToBeReadAgain(in Slot slot) => slot.HasRecords || (slot.Partition is { } partition && !ReferenceEquals(partition.View, slot.Seen));
+    private static bool HasToBeReadAgain(in Slot slot) => slot.HasRecords || slot.IsLoading || (slot.Partition is { } partition && !ReferenceEquals(partition.View, slot.Seen));
 
     private bool ReadsFilesAgain()
     {
@@ -382,7 +390,8 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         // Full means that the partition has more records, but the answer has no room for them. If nothing was read, other partitions have taken the room: the first batch of an answer is returned whatever
         // its size.
         var isFull = read.Records is null ? _bytes > 0 && asked < UpTo(read) : read.NextOffset < UpTo(read);
-        slot.HasRecords = bytes > 0;
+        (slot.HasRecords, slot.IsLoading) = (bytes > 0, read.IsLoading);
+        _loading += read.IsLoading ? 1 : 0;
         slot.Room = isFull ? 0 : Math.Max(0, maxBytes - bytes);
         _bytes += bytes;
         _readableBytes += isFull ? Math.Max(bytes, maxBytes) : bytes;
@@ -436,6 +445,9 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
         public long Records;
 
         public bool HasRecords;
+
+        /// <summary>Its records are on their way from the bucket.</summary>
+        public bool IsLoading;
 
         /// <summary>How many more bytes the answer may hold of this partition.</summary>
         public int Room;

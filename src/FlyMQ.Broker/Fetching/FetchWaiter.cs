@@ -101,9 +101,10 @@ internal sealed class FetchWaiter(int places, long missingBytes) : IPartitionWat
         public readonly long Room = room;
         public long More;
 
-        /// <summary>True when the client has to know at once that the leader epoch or the leader has changed, or that its offset is deleted. Also when a transaction has ended, which frees records that were counted before.</summary>
+        /// <summary>True when the client has to know at once that the leader epoch or the leader has changed, or that its offset is deleted. Also when a transaction has ended, which frees records that were counted before, and when a download has ended.</summary>
         public readonly bool HasOtherNews(ReadView view) =>
             view.IsLeader != Seen.IsLeader || view.LeaderEpoch != Seen.LeaderEpoch || view.LogStartOffset > _fetchOffset
-            || (Seen.LastStableOffset < Seen.HighWatermark && view.LastStableOffset > Seen.LastStableOffset);
+            || (Seen.LastStableOffset < Seen.HighWatermark && view.LastStableOffset > Seen.LastStableOffset)
+            || (view.Tier?.Loads != Seen.Tier?.Loads && _fetchOffset < view.LocalStartOffset);
     }
 }

@@ -7,6 +7,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Tiering;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Topics;
@@ -58,6 +59,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     // The image by which the start has kept or left its logs. Null once the first change has come.
     private ClusterImage? _sortedBy;
+    private NodeTiers? _tiers;
     private IDisposable? _subscription;
     private Task _following = Task.CompletedTask;
 
@@ -90,6 +92,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
 
     /// <summary>Told the leader of a partition with several replicas, whenever it may have changed; <see cref="PartitionImage.NoLeader"/> also when this node leads, and when the partition closes. Called on its loop.</summary>
     public event Action<Partition, int>? Assigned;
+
+    /// <summary>Called once, on its loop, when the cluster first tiers a topic.</summary>
+    public Func<NodeTiers>? StartTiering { get; init; }
 
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }
@@ -243,6 +248,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         _image = change.After;
         _producerExpirationMs = _image.Configs.IsEmpty ? 0 : _configs.BrokerInt(_image, "producer.id.expiration.ms");
         _throttled.SetRates(_image);
+        _tiers ??= _image.Tiers is null ? null : StartTiering?.Invoke();
         // Deleted before created: a topic that was created again has the folders of its predecessor's name.
         foreach (var (id, version) in change.Topics)
         {
@@ -496,6 +502,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Close(Partition partition)
     {
         _partitions.Remove(partition);
+        _tiers?.Forget(partition);
         LeadershipChanged?.Invoke(partition, false);
         Assigned?.Invoke(partition, PartitionImage.NoLeader);
         partition.Close();
@@ -519,6 +526,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             ProducerRoom = _partitions.ProducerRoom,
             Deleted = _partitions.Deleted,
         };
+        _tiers?.Configure(partition, topic, config);
         // Only now, because the partition says whether retention applies.
         log.Config = TopicConfigMapping.LogConfigOf(config, topic.IsInternal);
         _throttled.Configure(partition, config);
@@ -584,6 +592,11 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         var ofLog = TopicConfigMapping.LogConfigOf(config, isInternal);
         foreach (var partition in partitions)
         {
+            if (topic is not null)
+            {
+                _tiers?.Configure(partition, topic, config);
+            }
+
             partition.Rules = rules;
             _throttled.Configure(partition, config);
             partition.Log.Config = ofLog;

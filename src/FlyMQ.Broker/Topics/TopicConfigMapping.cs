@@ -13,11 +13,11 @@ public static class TopicConfigMapping
     private const int MinIndexInterval = 4096, MaxIndexInterval = 64 << 10;
 
     /// <summary>The configuration of a log that a start finds. Retention deletes nothing of a log that the metadata does not know, because it may be the only copy of a topic that keeps its records for ever.</summary>
-    /// <remarks>Nor does it delete from a log with other replicas, whose leader decides that.</remarks>
+    /// <remarks>Nor does it delete from a log with other replicas, whose leader decides that, or from a tiered one, whose records may wait for their upload.</remarks>
     public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id)
     {
         var config = image.TopicOrNull(id.TopicId) is { } topic ? LogConfigOf(configs.TopicConfig(image, topic), topic.IsInternal) : LogConfig.Default;
-        return image.PartitionOrNull(id) is { Replicas.Length: 1 } ? config : config with { Delete = false };
+        return image.PartitionOrNull(id) is { Replicas.Length: 1 } && image.TopicOrNull(id.TopicId)!.Pointers.IsEmpty ? config : config with { Delete = false };
     }
 
     public static LogConfig LogConfigOf(TopicConfig config, bool isInternal) => new()
@@ -30,8 +30,8 @@ public static class TopicConfigMapping
         IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, MinIndexInterval, MaxIndexInterval),
         RetentionMs = config.RetentionMs,
         RetentionBytes = config.RetentionBytes,
-        // Coordinators compact their logs themselves.
-        Compaction = config.Compact && !isInternal ? CompactionOf(config) : null,
+        // Coordinators compact their logs themselves. A tiered topic is compacted only by a later default of the broker, and then keeps all its records.
+        Compaction = config is { Compact: true, Tiering: null } && !isInternal ? CompactionOf(config) : null,
         // Committed offsets have no age.
         Delete = config.Delete && !isInternal,
         FileDeleteDelayMs = config.FileDeleteDelayMs,

@@ -134,6 +134,8 @@ internal sealed class BrokerHost : IRunningBroker
             FailedGroupShards = _broker.FailedGroupShards,
             FailedTransactionShards = _broker.FailedTransactionShards,
             NearlyFullGroupMemory = _broker.NearlyFullGroupMemory,
+            TieringStoppage = _broker.Tiering?.Tiers.Stoppage,
+            HasTieringFailed = _broker.Tiering?.Tiers.Parts.Events.HasFailed == true,
             RefusedForMemory = _guard!.HasRefused,
             Canary = _broker.Canary,
             Storage = _logs.Progress,

@@ -37,6 +37,7 @@ public sealed record BrokerOptions
         Cluster = ClusterKeys.Read(values);
         Metadata = MetadataKeys.Read(values);
         Storage = StorageKeys.Read(values);
+        Tiering = TieringKeys.Read(values);
         Bucket = BucketKeys.Read(values);
         Audit = AuditKeys.Read(values);
         Network = NetworkKeys.Read(values);
@@ -98,6 +99,8 @@ public sealed record BrokerOptions
     public RaftOptions Metadata { get; init; }
 
     public LogStoreOptions Storage { get; init; }
+
+    internal Tiering.TieringOptions Tiering { get; init; }
 
     internal Tiering.BucketOptions Bucket { get; init; }
 

@@ -49,10 +49,10 @@ public static class TopicConfigs
             "The replicas whose serving of followers is throttled: 'partition:broker' pairs, or '*' for all."),
         new ConfigKey("local.retention.bytes", Long, "-2", AtLeast(-2),
             "With tiered storage: how many bytes of a partition stay on the broker; -2 means as retention.bytes says.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.local.retention.bytes")] },
+            { BrokerSynonyms = [new("log.local.retention.bytes")] },
         new ConfigKey("local.retention.ms", Long, "-2", AtLeast(-2),
             "With tiered storage: how long records stay on the broker, in milliseconds; -2 means as retention.ms says.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.local.retention.ms")] },
+            { BrokerSynonyms = [new("log.local.retention.ms")] },
         new ConfigKey("max.compaction.lag.ms", Long, "9223372036854775807", AtLeast(1),
             "A compacted log is cleaned when an uncleaned record is this many milliseconds old, whatever its dirty ratio. Its last segment is closed for that.")
             { BrokerSynonyms = [new("log.cleaner.max.compaction.lag.ms")] },
@@ -89,11 +89,11 @@ public static class TopicConfigs
             "With tiered storage: a segment is copied once it is this old, in milliseconds; 0 as soon as it is closed.")
             { NoEffectYet = true, BrokerSynonyms = [new("log.remote.copy.lag.ms")] },
         new ConfigKey("remote.log.copy.disable", ConfigType.Boolean, "false", Any,
-            "With tiered storage: stops copying while what was copied stays readable.") { NoEffectYet = true },
+            "With tiered storage: stops copying while what was copied stays readable."),
         new ConfigKey("remote.log.delete.on.disable", ConfigType.Boolean, "false", Any,
-            "With tiered storage: whether what was copied is deleted when tiering is switched off.") { NoEffectYet = true },
-        new ConfigKey("remote.storage.enable", ConfigType.Boolean, "false", Form("false", v => v.Equals("false", StringComparison.OrdinalIgnoreCase), "Tiered storage is disabled in the broker"),
-            "Tiered storage for this topic. FlyMQ has none, so only 'false' is accepted.") { NoEffectYet = true },
+            "With tiered storage: has to be true to switch tiering off, which deletes what was copied."),
+        new ConfigKey("remote.storage.enable", ConfigType.Boolean, "false", Any,
+            "Whether old records go to the bucket of tiered storage. It is refused without a bucket, and for a compacted topic."),
         new ConfigKey("retention.bytes", Long, "-1", Any,
             "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound.")
             { BrokerSynonyms = [new("log.retention.bytes")] },

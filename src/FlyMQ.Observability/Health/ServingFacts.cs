@@ -32,6 +32,12 @@ public sealed record ServingFacts
     /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none.</summary>
     public string? NearlyFullGroupMemory { get; init; }
 
+    /// <summary>Why tiered storage stands still, in a sentence; null if it does not.</summary>
+    internal string? TieringStoppage { get; init; }
+
+    /// <summary>Tiered storage has had a failure in the last two minutes.</summary>
+    internal bool HasTieringFailed { get; init; }
+
     /// <summary>Work was refused in the last minute, because it found no memory.</summary>
     public bool RefusedForMemory { get; init; }
 

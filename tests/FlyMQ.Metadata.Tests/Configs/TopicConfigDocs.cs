@@ -34,7 +34,7 @@ internal static class TopicConfigDocs
         }
 
         var later = TopicConfigs.Table.Keys.Where(key => key.NoEffectYet).Select(key => Code(key.Name));
-        text.Append($"\nWithout effect yet: {string.Join(", ", later)}. `remote.storage.enable` accepts only `false`, and `storage.sync` decides about flushing.\n");
+        text.Append($"\nWithout effect yet: {string.Join(", ", later)}. `storage.sync` decides about flushing.\n");
         return text.ToString();
     }
 

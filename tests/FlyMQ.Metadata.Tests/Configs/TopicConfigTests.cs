@@ -57,7 +57,7 @@ public sealed class TopicConfigTests
                 // docs/groups.md says why this one differs.
                 Assert.Equal((name, name == "consumer.heartbeat.interval.ms" ? "500" : value.Trim('[', ']')), (name, key.Default ?? "null"));
                 var ours = key.Rule.Accepted;
-                Assert.True(accepted == "" || ours.StartsWith(accepted, StringComparison.Ordinal) || name == "remote.storage.enable", $"{name}: {ours}, Kafka: {accepted}");
+                Assert.True(accepted == "" || ours.StartsWith(accepted, StringComparison.Ordinal), $"{name}: {ours}, Kafka: {accepted}");
             }
         }
     }
@@ -84,7 +84,6 @@ public sealed class TopicConfigTests
     [InlineData("min.cleanable.dirty.ratio", "1.5", "Invalid value 1.5 for configuration min.cleanable.dirty.ratio: Value must be no more than 1")]
     [InlineData("preallocate", "maybe", "Invalid value maybe for configuration preallocate: Expected value to be either true or false")]
     [InlineData("foo", "bar", "Unknown topic config name: foo")]
-    [InlineData("remote.storage.enable", "true", "Invalid value true for configuration remote.storage.enable: Tiered storage is disabled in the broker")]
     [InlineData("leader.replication.throttled.replicas", "1:2,x", "Invalid value 1:2,x for configuration leader.replication.throttled.replicas: Value must have the form [partitionId]:[brokerId],[partitionId]:[brokerId],... or *")]
     [InlineData("cleanup.policy", "compact, delete", null)]
     [InlineData("cleanup.policy", "", null)]

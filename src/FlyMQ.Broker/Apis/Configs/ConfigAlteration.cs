@@ -18,6 +18,9 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 {
     private readonly ConfigEvents _events = new(loggers.CreateLogger("FlyMQ.Configs"));
 
+    /// <summary>This node's settings name a bucket, so topics can be tiered.</summary>
+    public bool HasBucket { get; init; }
+
     public static RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster));
 
@@ -204,6 +207,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             ?? GroupConfigs.LimitProblem(resource.Type, after, changed, key => configs.BrokerInt(image, key))
             ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
                 ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Target.Length)
+                    ?? TieringConfigs.Problem(configs, image, topic with { Configs = after }, topic.Configs, HasBucket)
                 : null);
         return problem is null ? (error, message) : (WrongValue(resource.Type), problem);
     }

@@ -20,10 +20,13 @@ namespace FlyMQ.Broker.Apis.Data;
 /// Handles ListOffsets. For each partition the client asks for one offset: the earliest, the latest, the first at a given time, or the one with the greatest timestamp (KIP-734).
 /// To find an offset by timestamp, the broker has to read files. This class calls such a lookup a search.
 /// </summary>
-/// <remarks>FlyMQ has no tiered storage. The earliest local offset is therefore the log's start, and tiered offsets are never found (KIP-405, KIP-1005, KIP-1023).</remarks>
+/// <remarks>A tiered partition also has an earliest local offset, a latest tiered one, and one that is uploaded next (KIP-405, KIP-1005, KIP-1023).</remarks>
 internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heavy, IMetadataQuorum? metadata = null) : IApiHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     private const short OffsetNotAvailableSince = 5;
+
+    /// <summary>The longest wait for the bucket. Clients give a request 30 s.</summary>
+    private const int BucketWaitMs = 20_000;
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Topic));
 
@@ -59,14 +62,14 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
                 }
                 else
                 {
-                    FillAnswer(lookup, request, context.Version, searchBytes: 0);
+                    _ = FillAnswer(lookup, request, context.Version, searchBytes: 0);
                 }
             }
         }
 
         if (searches is not null)
         {
-            await SearchAsync(searches, request, context).ConfigureAwait(false);
+            await SearchBothTiersAsync(searches, request, context).ConfigureAwait(false);
         }
 
         response.Topics.AddRange(topicsByAccess[false].Select(t => new TopicAnswer
@@ -101,12 +104,28 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         await Task.WhenAll(waits ?? []).ConfigureAwait(false);
     }
 
-    private async ValueTask SearchAsync(List<Lookup> searches, ListOffsetsRequest request, RequestContext context)
+    // A search in the bucket begins a download and is repeated. All partitions download at once, and hold no turn meanwhile.
+    private async ValueTask SearchBothTiersAsync(List<Lookup> searches, ListOffsetsRequest request, RequestContext context)
     {
+        var endMs = Environment.TickCount64 + Math.Min(request.TimeoutMs > 0 ? request.TimeoutMs : int.MaxValue, BucketWaitMs);
+        while (await SearchAsync(searches, request, context).ConfigureAwait(false) is { } loading && endMs - Environment.TickCount64 is > 0 and var leftMs)
+        {
+            await Task.WhenAll(loading.Select(search => search.Download)).WaitAsync(TimeSpan.FromMilliseconds(leftMs), context.Aborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            context.Aborted.ThrowIfCancellationRequested();
+            searches = loading.ConvertAll(search => search.Lookup);
+        }
+    }
+
+    /// <returns>The searches that wait for the bucket; null if none does.</returns>
+    private async ValueTask<List<(Lookup Lookup, Task Download)>?> SearchAsync(List<Lookup> searches, ListOffsetsRequest request, RequestContext context)
+    {
+        List<(Lookup, Task)>? loading = null;
         using var runner = new SearchRunner(heavy, context);
         foreach (var search in searches)
         {
-            if (!await runner.TryRunAsync(bytes => FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
+            Task? download = null;
+            if (!await runner.TryRunAsync(bytes => download = FillAnswer(search, request, context.Version, bytes)).ConfigureAwait(false))
             {
                 // The broker was too busy for this search, or had too little memory. OFFSET_NOT_AVAILABLE tells the client to ask again (KIP-207).
                 // Versions 0 to 4 do not have that error, so the broker closes the connection instead. Sending another error code is not safe: kcat, for example, would skip to the end of the partition.
@@ -114,22 +133,29 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
                     ? ErrorCode.OffsetNotAvailable
                     : throw new CloseConnectionException("The broker has no time or no memory for a search by time. The client has to ask again.");
             }
+            else if (download is not null)
+            {
+                (loading ??= []).Add((search, download));
+            }
         }
+
+        return loading;
     }
 
-    private void FillAnswer(Lookup lookup, ListOffsetsRequest request, short version, long searchBytes)
+    /// <returns>The download that a search waits for, if it does.</returns>
+    private Task? FillAnswer(Lookup lookup, ListOffsetsRequest request, short version, long searchBytes)
     {
         var (topic, asked, answer) = lookup;
         if (version < FirstVersionOf(asked.Timestamp))
         {
             answer.ErrorCode = ErrorCode.UnsupportedVersion;
-            return;
+            return null;
         }
 
         if (partitions.Find(topic, asked.PartitionIndex) is not { } partition)
         {
             answer.ErrorCode = PartitionLookup.ErrorOfMissing(metadata, topic, asked.PartitionIndex);
-            return;
+            return null;
         }
 
         OffsetLookup found;
@@ -141,7 +167,7 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         {
             // Only this partition fails, as in Kafka.
             answer.ErrorCode = ErrorCode.KafkaStorageError;
-            return;
+            return null;
         }
 
         // KIP-207 names the error for older clients.
@@ -155,6 +181,8 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
             var start = partition.View.LogStartOffset.Value;
             answer.OldStyleOffsets = asked.MaxNumOffsets <= 0 ? [] : asked.MaxNumOffsets == 1 || found.Offset.Value == start ? [found.Offset.Value] : [found.Offset.Value, start];
         }
+
+        return found.Loading;
     }
 
     // A negative timestamp is a code for a kind of lookup. This method returns the first API version that has the code, or short.MaxValue if the code is unknown.

@@ -28,6 +28,9 @@ internal sealed class CreateTopicsHandler(
 {
     internal const int MaxPartitions = 10_000;
 
+    /// <summary>This node's settings name a bucket, so topics can be tiered.</summary>
+    public bool HasBucket { get; init; }
+
     private const short QuotaErrorSince = 6;
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
@@ -166,7 +169,9 @@ internal sealed class CreateTopicsHandler(
 
         var overrides = (isOffsets ? InternalTopics.OffsetsConfigs(defaults) : ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal))
             .SetItems(given);
-        return InternalTopics.Problem(topic.Name, overrides, before: ImmutableSortedDictionary<string, string>.Empty, assignments.Value[0].Length) is { } broken
+        var none = ImmutableSortedDictionary<string, string>.Empty;
+        return (InternalTopics.Problem(topic.Name, overrides, before: none, assignments.Value[0].Length)
+            ?? TieringConfigs.Problem(configs, image, new TopicImage(Guid.Empty, topic.Name, isOffsets, [], overrides), before: none, HasBucket)) is { } broken
             ? Refuse(ErrorCode.InvalidConfig, broken)
             : (new NewTopic(newId(), topic.Name, isOffsets, assignments.Value, overrides), null);
     }

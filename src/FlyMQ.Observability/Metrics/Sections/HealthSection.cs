@@ -13,6 +13,9 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
     private static readonly string[] OfListeners = ["address_shared", "address_loopback", "listener_missing"];
     private static readonly string[] OfClusters = ["cut_off", "catching_up", "demoted", "replicas_behind", "nodes_away"];
 
+    // Most brokers have no bucket, so these have a series only while they hold.
+    private static readonly string[] OfTiering = ["tiering_stopped", "tiering_failing"];
+
     /// <summary>Every reason that a check may have.</summary>
     internal static readonly (string Check, Func<HealthChecks, HealthCheck> Of, string[] Reasons)[] Checks =
     [
@@ -23,7 +26,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
         ("journal", static c => c.Journal, ["store_failed", "journal_stuck"]),
         ("settler", static c => c.Settler, ["settler_stuck"]),
         ("metadata", static c => c.Metadata, ["metadata_log_stuck"]),
-        ("logs", static c => c.Logs, ["logs_fenced"]),
+        ("logs", static c => c.Logs, ["logs_fenced", .. OfTiering]),
         ("groups", static c => c.Groups, ["groups_unavailable", "group_memory_high"]),
         ("memory", static c => c.Memory, ["memory_high", "memory_short"]),
         ("connections", static c => c.Connections, ["connections_at_limit"]),
@@ -50,7 +53,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
         foreach (var (name, check, reasons) in Checks)
         {
             var reason = check(verdict.Body.Checks).Reason;
-            foreach (var known in isCluster ? reasons : reasons.Except(OfClusters).Except(OfListeners))
+            foreach (var known in (isCluster ? reasons : reasons.Except(OfClusters).Except(OfListeners)).Where(each => each == reason || !OfTiering.Contains(each)))
             {
                 page.Sample(Problem, known == reason ? 1 : 0, name, known);
             }

@@ -1,0 +1,112 @@
+using FlyMQ.Broker.Replication;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Tiering;
+using FlyMQ.Tiering.Catalogs;
+using FlyMQ.Tiering.Uploading;
+using Microsoft.Extensions.Logging;
+
+namespace FlyMQ.Broker.Tiering;
+
+/// <summary>Gives tiered storage its threads, its quorum and its bucket. It is made when the cluster first tiers a topic.</summary>
+internal sealed class TierServices : IAsyncDisposable
+{
+    private readonly IMetadataQuorum _metadata;
+    private readonly BackgroundLoops _loops;
+    private readonly Lazy<IObjectStore>? _store;
+
+    public TierServices(IMetadataQuorum metadata, LocalPartitions local, TierSettings settings, Action<string> failed)
+    {
+        (_metadata, _loops) = (metadata, new BackgroundLoops(failed));
+        _store = settings.NewStore is { } newStore ? new Lazy<IObjectStore>(newStore) : null;
+        Tiers = new NodeTiers(
+            new TierParts
+            {
+                NodeId = settings.NodeId,
+                Store = _store is { } store ? () => store.Value : null,
+                Prefix = settings.Prefix,
+                Options = settings.Options,
+                Producers = settings.Producers,
+                Image = () => metadata.Image,
+                ProposeAsync = ProposeAsync,
+                OnDiskAsync = OnOwnThreadAsync,
+                Discard = local.Discard,
+                Time = settings.Time,
+                NewId = Guid.NewGuid,
+                Events = new TieringEvents(settings.Logger, settings.Time),
+                Stopping = _loops.Ending,
+            }
+        );
+        if (_store is not null)
+        {
+            var (upkeep, catalogs) = (new TierUpkeep(Tiers), new CatalogWriter(Tiers));
+            _loops.Start("The upkeep of tiered partitions", _ => RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync));
+            _loops.Start("The writing of catalogs", _ =>
+                RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync)
+            );
+        }
+    }
+
+    public NodeTiers Tiers { get; }
+
+    /// <summary>May be called again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _loops.DisposeAsync().ConfigureAwait(false);
+        if (_store is { IsValueCreated: true })
+        {
+            _store.Value.Dispose();
+        }
+    }
+
+    // A range takes long enough to read for a thread of its own, and so it takes none from the clients' reads.
+    private static Task OnOwnThreadAsync(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private Task WriteCatalogAsync(CatalogWriter catalogs) =>
+        _metadata.LeaderId == Tiers.Parts.NodeId ? catalogs.RunOnceAsync() : Task.CompletedTask;
+
+    private async Task RepeatAsync(Func<Task> round, Func<Task> end)
+    {
+        var parts = Tiers.Parts;
+        try
+        {
+            while (true)
+            {
+                await round().ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(parts.Options.RoundMs), parts.Time, parts.Stopping)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (parts.Stopping.IsCancellationRequested)
+        {
+            await end().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<CommandResult> ProposeAsync(MetadataCommand command)
+    {
+        try
+        {
+            return await _metadata.ProposeAsync(command, _loops.Ending).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_loops.Ending.IsCancellationRequested)
+        {
+            return new CommandResult(ErrorCode.RequestTimedOut);
+        }
+    }
+}
+
+/// <param name="NewStore">Null if the node's settings name no bucket.</param>
+internal sealed record TierSettings(
+    int NodeId,
+    Func<IObjectStore>? NewStore,
+    string Prefix,
+    TieringOptions Options,
+    ProducerOptions Producers,
+    TimeProvider Time,
+    ILogger Logger
+);

@@ -1,0 +1,53 @@
+using FlyMQ.Tiering;
+using static FlyMQ.Hosting.Options.OptionTypes;
+
+namespace FlyMQ.Hosting.Options;
+
+internal static class TieringKeys
+{
+    public static readonly OptionSection Section = new(
+        "tiering",
+        "Tiered storage, for topics with `remote.storage.enable=true`. It needs a bucket."
+    );
+
+    private const long YearMs = 365L * 24 * 3_600_000;
+
+    private static readonly TieringOptions Defaults = new();
+
+    public static readonly OptionKey<long> MaxLagMs = Section.Key(
+        "max_lag_ms",
+        Long(0, YearMs),
+        Defaults.MaxLagMs,
+        "Records are uploaded when their segment is closed, or after this long. Each upload takes at least three writes to the bucket."
+    );
+
+    public static readonly OptionKey<long> CacheBytes = Section.Key(
+        "cache_bytes",
+        Long(4 << 20),
+        Defaults.CacheBytes,
+        "The memory for records that readers have downloaded. It is taken on use, and given back after a minute without readers."
+    );
+
+    public static readonly OptionKey<long> CatalogIntervalMs = Section.Key(
+        "catalog_interval_ms",
+        Long(100, YearMs),
+        Defaults.CatalogIntervalMs,
+        "The least time between two copies of the metadata in the bucket. Uploaded records stay on the disk until the next one."
+    );
+
+    public static readonly OptionKey<long> SweepIntervalMs = Section.Key(
+        "sweep_interval_ms",
+        Long(10_000, YearMs),
+        Defaults.SweepIntervalMs,
+        "The time between two sweeps. A sweep lists the cluster's objects, and deletes those that are no longer needed. Uploads that are under way then begin again."
+    );
+
+    public static TieringOptions Read(OptionValues values) =>
+        new()
+        {
+            MaxLagMs = values.Get(MaxLagMs),
+            CacheBytes = values.Get(CacheBytes),
+            CatalogIntervalMs = values.Get(CatalogIntervalMs),
+            SweepIntervalMs = values.Get(SweepIntervalMs),
+        };
+}
