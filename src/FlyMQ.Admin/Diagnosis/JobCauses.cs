@@ -41,7 +41,7 @@ internal sealed class JobCauses(GroupFacts facts, QueueFacts queue)
             ],
             problem is null
                 ? "Start a worker."
-                : $"Create the topic with {ShareConfigs.TakesDeadLetters}=true, or bring its replicas back. "
+                : $"Create or mend the topic, which needs {ShareConfigs.TakesDeadLetters}=true and its replicas. "
                     + $"To drop the records instead, delete the group's {ShareConfigs.DeadLetterTopic}."
         )
         {
