@@ -200,8 +200,9 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         var shard = own.Broker.Partitions.Find("__consumer_offsets", 0)!;
         shard.Resign(shard.View.LeaderEpoch);
         var waiting = other.FetchAsync();
+        var counters = own.Broker.Sharing.Shares.All.Single().Counters;
         await Until.TrueAsync(
-            () => Task.FromResult(own.Broker.Sharing.Parts.Counters[Partitions.Sharing.ShareEvent.DeliveryLimit] == 1),
+            () => Task.FromResult(counters[Partitions.Sharing.ShareEvent.DeliveryLimit] == 1),
             "the end of the lock"
         );
         await scene.ProduceAsync("b");
