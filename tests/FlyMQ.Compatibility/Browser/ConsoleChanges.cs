@@ -97,7 +97,7 @@ public sealed class ConsoleChanges
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log out" }).ClickAsync();
         await tab.LogInAsync("anna", Secrets.Right);
         await tab.FollowAsync("Topics");
-        await Expect(tab.Page.Locator(".menu a")).ToHaveTextAsync(["Topics", "Groups"]);
+        await Expect(tab.Page.Locator(".menu a")).ToHaveTextAsync(["Topics", "Groups", "Schemas"]);
         await Expect(tab.Rows().GetByRole(AriaRole.Link)).ToHaveTextAsync(["orders"]);
         // The buttons in headings only sort.
         await Expect(tab.Main.Locator("button:not(th *)")).ToHaveCountAsync(0);
