@@ -223,7 +223,7 @@ public sealed partial class Partition : ILogListener
             }
 
             _flushed = Offset.Max(_flushed, Log.FlushedOffset);
-            (_leader ??= new LeaderRole(this, epoch)).BeginEpoch(epoch, assignment);
+            (_leader ??= new LeaderRole(this, epoch) { DeletedBelow = Offset.Min(_remote?.Bounds.Start ?? Offset.Zero, Log.EndOffset) }).BeginEpoch(epoch, assignment);
             producers = _producers.States!.Count;
             Publish(epoch);
         }
@@ -836,8 +836,7 @@ public sealed partial class Partition : ILogListener
         var highWatermark = Offset.Max(_view.HighWatermark, start);
         if (leader is not null && _fenceReason is null)
         {
-            // Only committed records are deleted, and a new leader's watermark may be behind.
-            highWatermark = Offset.Max(highWatermark, Offset.Min(tier?.Bounds.Start ?? start, end));
+            highWatermark = Offset.Max(highWatermark, leader.DeletedBelow);
             // Each log decides by its sync mode which records count as flushed. Records that are only in memory never do.
             highWatermark = Offset.Max(highWatermark, leader.Committed(Offset.Min(_flushed, end)));
         }

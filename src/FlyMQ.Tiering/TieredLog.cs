@@ -51,6 +51,12 @@ internal sealed class TieredLog : IRemoteLog
     public Offset ExpiredBelow =>
         _expiry is { } expiry && expiry.Config == Partition.Log.Config ? expiry.Below : Offset.Zero;
 
+    /// <summary>How long the oldest stable record has waited for its upload. Set by the leader's upkeep.</summary>
+    public long LagMs { get; set; }
+
+    /// <summary>The bytes that wait for their upload, without a segment that is uploaded in part.</summary>
+    public long LagBytes => _config.Uploads ? Partition.Log.BytesFrom(_bounds.Next) : 0;
+
     public void Update(TierPointer pointer, TieringConfig config)
     {
         lock (_gate)

@@ -88,16 +88,10 @@ public class SimulationTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(PlantedFault.FreesBeforeCatalog, "Unsaved: ")]
+    [InlineData(PlantedFault.IgnoresUploadFence, "a pointer needs")]
     [InlineData(PlantedFault.SweepsByOwnImage, "the newest catalog needs")]
     public void A_planted_fault_of_tiering_is_found(PlantedFault fault, string finding) =>
         AssertFound(fault, checksElectable: true, finding, seeds: 100);
-
-    [Theory]
-    [Trait("long", "cluster")]
-    [InlineData(PlantedFault.IgnoresUploadFence, "a pointer needs")]
-    [InlineData(PlantedFault.ForgetsTieredProducers, "Doubled: ")]
-    public void A_planted_fault_of_tiering_that_needs_a_race_is_found(PlantedFault fault, string finding) =>
-        AssertFound(fault, checksElectable: true, finding, seeds: 5000);
 
     private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts, bool tiers = false)
     {

@@ -105,7 +105,9 @@ internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) :
         var bytes = pointer.HasRecords ? pointer.Bytes : 0;
         if (change.Manifest is { } manifest)
         {
-            return pointer with { Manifest = manifest, Revision = version, Bytes = bytes + change.Bytes };
+            // A deletion may have overtaken the upload.
+            bytes = pointer.Start < manifest.End ? bytes + change.Bytes : 0;
+            return pointer with { Manifest = manifest, Revision = version, Bytes = bytes };
         }
 
         var isCounted = change.Bytes >= 0 && change.Revision == pointer.Revision && change.Start == pointer.Start;

@@ -222,7 +222,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
             : new ProducerSnapshot(bounds.Next, []);
         if (loaded is { } producers && partition.Remote == remote)
         {
-            await CutAsync(producers.Offset, _ => Log.SkipToAsync(producers)).ConfigureAwait(false);
+            await CutAsync(producers.Offset, _ => Log.SkipToAsync(producers), onlyIfEmpty: true).ConfigureAwait(false);
         }
     }
 
@@ -287,7 +287,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         _flushes?.Dispose();
     }
 
-    private async Task CutAsync(Offset end, Func<Offset, ValueTask> cut)
+    private async Task CutAsync(Offset end, Func<Offset, ValueTask> cut, bool onlyIfEmpty = false)
     {
         if (!Log.HasRoomToCut)
         {
@@ -300,7 +300,7 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         lock (partition.Gate)
         {
             // Only an empty log can skip, and this one may have got records while the bucket was asked.
-            if (!CanFollow || (end > Log.EndOffset && Log.EndOffset > Offset.Zero))
+            if (!CanFollow || (onlyIfEmpty && Log.EndOffset > Offset.Zero))
             {
                 return;
             }

@@ -18,6 +18,12 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     /// <summary>Null unless there are other replicas.</summary>
     public InSyncReplicas? Isr { get; private set; }
 
+    /// <summary>
+    /// A tiered partition's start when the role began. Only committed records are deleted, so the high watermark begins
+    /// there. A later start proves nothing about this log, because it may be a successor's.
+    /// </summary>
+    public Offset DeletedBelow { get; init; }
+
     /// <summary>Another node may lead by now. Clients are refused, and followers are still served.</summary>
     public bool IsSuspended { get; private set; }
 

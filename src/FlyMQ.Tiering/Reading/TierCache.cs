@@ -37,7 +37,8 @@ internal sealed class CacheEntry(CacheKey key, int bytes)
 /// </summary>
 /// <remarks>
 /// What no reader has had yet is not evicted, or too many readers would evict each other's blocks and none would
-/// advance. A download that finds no room does not begin, and its reader asks again.
+/// advance. For the same reason an index or a page stays while it is in use, and may exceed the budget. A download that
+/// finds no room does not begin, and its reader asks again.
 /// </remarks>
 internal sealed class TierCache(TierParts parts)
 {
@@ -48,10 +49,14 @@ internal sealed class TierCache(TierParts parts)
 
     private const int IdleMs = 60_000;
 
+    /// <summary>Indexes, pages and manifests in use may take this much, or half of the budget.</summary>
+    private const int LeastListBytes = 8 << 20;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<CacheKey, CacheEntry> _entries = [];
     private readonly LinkedList<CacheEntry> _byUse = [];
     private long _bytes;
+    private long _blockBytes;
     private long _unreadBytes;
     private int _downloads;
 
@@ -96,6 +101,7 @@ internal sealed class TierCache(TierParts parts)
 
             _entries[key] = entry = new CacheEntry(key, bytes) { Ahead = ahead };
             (_bytes, _unreadBytes) = (_bytes + bytes, _unreadBytes + bytes);
+            _blockBytes += key.Block >= 0 ? bytes : 0;
             _downloads++;
         }
 
@@ -154,8 +160,12 @@ internal sealed class TierCache(TierParts parts)
         }
     }
 
-    private static bool MayGo(CacheEntry entry, long nowMs) =>
-        (!entry.IsUnread && entry.Holders == 0) || nowMs - entry.UsedAtMs >= KeptMs;
+    private bool MayGo(CacheEntry entry, long nowMs) =>
+        nowMs - entry.UsedAtMs >= KeptMs
+        || (
+            entry is { IsUnread: false, Holders: 0 }
+            && (entry.Key.Block >= 0 || _bytes - _blockBytes > Math.Max(LeastListBytes, parts.Options.CacheBytes / 2))
+        );
 
     private bool TryMakeRoom(int bytes, bool isPrefetch, bool isBlock)
     {
@@ -178,7 +188,7 @@ internal sealed class TierCache(TierParts parts)
         }
 
         // Blocks that wait for their readers are of no use without their indexes. And one block may exceed the budget.
-        return _bytes + bytes <= limit || (!isPrefetch && (!isBlock || _bytes <= limit / 2));
+        return _bytes + bytes <= limit || (!isPrefetch && (!isBlock || _blockBytes <= limit / 2));
     }
 
     private async Task LoadAsync(CacheEntry entry, Func<Task<object>> load, Action<ObjectStoreException?> loaded)
@@ -227,6 +237,7 @@ internal sealed class TierCache(TierParts parts)
         _byUse.Remove(entry.Node!);
         _entries.Remove(entry.Key);
         _bytes -= entry.Bytes;
+        _blockBytes -= entry.Key.Block >= 0 ? entry.Bytes : 0;
         (entry.Node, entry.Value) = (null, null);
     }
 }

@@ -24,9 +24,6 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 
     public LeaderEpoch Epoch => epoch;
 
-    /// <summary>How long the oldest stable record has waited for its upload.</summary>
-    public long LagMs { get; private set; }
-
     /// <summary>The upload that waits for its commit. It is proposed until it has an outcome.</summary>
     public TierChange? Uncommitted => _isCommitted ? null : _uploaded;
 
@@ -45,7 +42,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
             (_isCommitted, _uploaded) = (false, null);
         }
 
-        LagMs = log.Config.Uploads ? _lag.Measure(NextOf(view), view.LastStableOffset, _parts.MonotonicMs()) : 0;
+        log.LagMs = log.Config.Uploads ? _lag.Measure(NextOf(view), view.LastStableOffset, _parts.MonotonicMs()) : 0;
         var isDue = mayUpload && !_isUploading && _uploaded is null && _uploads.IsOver && NextOf(view) < DueUpTo(view);
         if (isDue)
         {
@@ -130,6 +127,6 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 
     private Offset DueUpTo(ReadView view) =>
         !log.Config.Uploads || Partition.Log.FenceReason is not null ? Offset.Zero
-        : LagMs >= _parts.Options.MaxLagMs ? view.LastStableOffset
+        : log.LagMs >= _parts.Options.MaxLagMs ? view.LastStableOffset
         : Offset.Min(view.LastStableOffset, Partition.Log.ClosedBelow);
 }

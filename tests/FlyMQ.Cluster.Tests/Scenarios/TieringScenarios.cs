@@ -119,6 +119,38 @@ public sealed class TieringScenarios : Scenario
     }
 
     [Fact]
+    public void A_deposed_leader_acknowledges_nothing_because_its_successor_has_raised_the_start()
+    {
+        BeginTiered();
+        Until(() => Pointer.End == Ledger.End);
+        HoldFetchesOf(B, C);
+        var lost = Send(A);
+        Quorum.HoldsImagesOf.Add(A.Id);
+        Fence(A);
+        ReleaseFetchesOf(C);
+        Write(B, 5);
+        Expire(config => config with { RetentionMs = 0 });
+        Until(() => Pointer.Start > EndOf(lost));
+
+        Quorum.HoldsImagesOf.Clear();
+
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, AnswerTo(lost));
+    }
+
+    [Fact]
+    public void A_replica_that_skips_without_the_producers_is_found_to_double_a_retry()
+    {
+        BeginTiered(localBytes: 100_000, fault: PlantedFault.ForgetsTieredProducers);
+        Until(() => Pointer.End == Ledger.End);
+        Renew(B);
+        Fence(A);
+
+        var found = Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => Commit(B, _writes[0].Batch));
+
+        Assert.StartsWith("Doubled: ", found.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Records_that_were_never_uploaded_expire_after_the_tiered_ones()
     {
         BeginTiered();
@@ -347,9 +379,23 @@ public sealed class TieringScenarios : Scenario
             Bytes = batch.Bytes,
         };
 
-    private void BeginTiered(int localBytes = 0, TieringOptions? options = null, bool checksElectable = true)
+    private void BeginTiered(
+        int localBytes = 0,
+        TieringOptions? options = null,
+        bool checksElectable = true,
+        PlantedFault fault = PlantedFault.None
+    )
     {
-        _writes.Add(Begin(new ClusterSettings { Tiering = options ?? Quick, ChecksElectable = checksElectable }));
+        _writes.Add(
+            Begin(
+                new ClusterSettings
+                {
+                    Tiering = options ?? Quick,
+                    ChecksElectable = checksElectable,
+                    Fault = fault,
+                }
+            )
+        );
         Cluster.SwitchTiering(isOn: true, localBytes);
     }
 

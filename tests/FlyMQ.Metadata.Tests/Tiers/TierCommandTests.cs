@@ -56,6 +56,8 @@ public sealed class TierCommandTests
 
         Assert.Equal(ErrorCode.None, Commit(upload));
         Assert.Equal((4, 10), (Pointer.Start.Value, Pointer.End.Value));
+        Commit(UploadTo(20) with { Start = new(30) });
+        Assert.Equal((30, 20, 0), (Pointer.Start.Value, Pointer.End.Value, Pointer.Bytes));
     }
 
     [Fact]

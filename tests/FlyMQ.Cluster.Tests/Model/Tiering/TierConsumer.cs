@@ -29,6 +29,9 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
             var seen = partition.View;
             var read = partition.Read(new(Position, _world.Any(1, 300, 5000), true, ReadCommitted: true, none, none));
             Error = read.Error;
+            _world.Details?.Tell(
+                $"Node {process.Machine} is read at {Position}: {Error}, {read.Records?.Length} bytes."
+            );
             if (read.Records is { } records)
             {
                 _world.Count(Position < seen.LocalStartOffset ? Happening.TieredRead : Happening.Read);
