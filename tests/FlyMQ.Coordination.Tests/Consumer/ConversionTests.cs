@@ -73,6 +73,34 @@ public sealed class ConversionTests
     }
 
     [Fact]
+    public void A_commit_from_before_the_conversion_does_not_overwrite_that_of_an_owner_who_has_left()
+    {
+        var (old, other) = (
+            new ClassicReader(_scene, "a") { IsCooperative = true },
+            new ClassicReader(_scene, "b") { IsCooperative = true }
+        );
+        Reader.Settle(_scene, old);
+        for (var round = 0; round < 10 && old.ToRevoke.Count == 0; round++)
+        {
+            other.Step();
+            old.Step();
+        }
+
+        var given = old.ToRevoke.ToList();
+        old.Revoke();
+        old.Step();
+        var newer = new NewReader(_scene, "new");
+        newer.Step();
+        var partition = newer.Owned.Intersect(given).First();
+        Assert.Equal(ErrorCode.None, _scene.Commit(newer.MemberId, newer.Epoch, partition, 9));
+        newer.Leave();
+
+        Assert.Equal(ErrorCode.IllegalGeneration, _scene.Commit(old.MemberId, old.Epoch, partition, 5));
+        Assert.Equal(ErrorCode.None, _scene.Commit(old.MemberId, old.Epoch, old.Owned.First(), 5));
+        Assert.Equal(9, _scene.Committed(partition));
+    }
+
+    [Fact]
     public void A_static_member_changes_its_protocol_and_keeps_its_partitions()
     {
         var (first, other) = (

@@ -48,14 +48,13 @@ internal static class MemberIdentity
 
         var current = member.Current;
         var partitions = offsets.Select(offset => new TopicIdPartition(offset.TopicId, offset.Partition));
-        bool HasLaterOwner(TopicIdPartition partition) =>
-            stored.OwnerOf(partition) is { } owner && stored.Members[owner].Current.EpochOf(partition) > epoch;
 
-        // A classic member may have given up a partition just before its group was converted, without a new epoch.
+        // A classic member may have given up a partition just before its group was converted, without a new epoch. In
+        // a later epoch of the group, another member may have had that partition, even if nobody has it now.
+        var isBehind = member.IsClassic && epoch < stored.Epoch;
         var isCurrent =
-            epoch == current.Epoch
-                ? !(member.IsClassic && partitions.Any(HasLaterOwner))
-                : epoch < current.Epoch && partitions.All(partition => current.EpochOf(partition) <= epoch);
+            (epoch == current.Epoch && !isBehind)
+            || (epoch <= current.Epoch && partitions.All(partition => current.EpochOf(partition) <= epoch));
         return isCurrent && !current.IsAway ? ErrorCode.None : StaleErrorOf(member);
     }
 
