@@ -32,6 +32,31 @@ public sealed class ShareConsumeTests(SharedBroker broker)
         );
     }
 
+    [Fact]
+    public async Task A_group_that_begins_behind_the_records_of_its_topic_says_so_once()
+    {
+        const string notice = "The group latecomers begins at the end of errands, and leaves out ";
+        await broker.CreateAsync("errands", 1, "a", "b");
+
+        var first = broker.RunAsync("consume errands --share-group latecomers -n 1");
+        using var patience = new CancellationTokenSource(SharedBroker.Patience);
+        while (
+            (await broker.TryAsync("groups lag latecomers -o csv")).Lines is not [_, var row, ..]
+            || !row.StartsWith("errands,0,2,", StringComparison.Ordinal)
+        )
+        {
+            await Task.Delay(20, patience.Token);
+        }
+
+        await broker.WriteAsync("errands", "c");
+        Assert.Equal(["c"], (await first).Lines);
+        Assert.Contains($"{notice}2 earlier records.", (await first).Error, StringComparison.Ordinal);
+        await broker.WriteAsync("errands", "d");
+        var second = await broker.RunAsync("consume errands --share-group latecomers -n 1");
+        Assert.Equal(["d"], second.Lines);
+        Assert.DoesNotContain(notice, second.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--share-group g --from earliest", "--from does not go with --share-group")]
     [InlineData("--share-group g --key anna", "--key does not go with --share-group")]

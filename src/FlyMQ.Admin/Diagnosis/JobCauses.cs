@@ -8,6 +8,9 @@ namespace FlyMQ.Admin.Diagnosis;
 /// <summary>The causes of a share group's lag that lie in its records and its limits. Pure.</summary>
 internal sealed class JobCauses(GroupFacts facts, QueueFacts queue)
 {
+    /// <summary>The reason of the warning about a topic that takes no dead letters.</summary>
+    public const string UnfitTopic = "dead_letter_topic";
+
     private readonly HashSet<(string, int)> _behind =
     [
         .. facts.Partitions.Where(p => p.IsBehind).Select(p => (p.Log.Topic, p.Log.Partition)),
@@ -28,24 +31,26 @@ internal sealed class JobCauses(GroupFacts facts, QueueFacts queue)
             yield break;
         }
 
-        var problem = stuck.Select(p => p.Content.LetterProblem).OfType<string>().FirstOrDefault();
+        var unfit = queue.Warnings.FirstOrDefault(warning => warning.Reason == UnfitTopic);
+        var problem = unfit?.Evidence[0]
+            ?? stuck.Select(p => p.Content.LetterProblem).OfType<string>().FirstOrDefault();
         var records = stuck.Sum(p => (long)p.Content.CountOf(JobState.Dying));
         yield return new Finding(
             "dead_letters",
             $"The group has given up {Count(records, "record")}, and cannot write the dead letters.",
             [
-                problem is null ? "A new leader goes on with the letters only when a worker fetches from it."
+                problem is null ? $"A new leader goes on with the letters within {ShareConfigs.HeartbeatInterval}."
                 : queue.DeadLetterTopic is { } topic ? $"They go to {topic}. {problem}"
                 : "They go to a topic that you may not describe.",
                 "Nothing is lost. The records count as lag, and hold up their keys.",
             ],
             problem is null
-                ? "Start a worker."
-                : $"Create or mend the topic, which needs {ShareConfigs.TakesDeadLetters}=true and its replicas. "
+                ? "Ask again then."
+                : $"{unfit?.NextStep ?? "Look at the keys and the replicas of that topic."} "
                     + $"To drop the records instead, delete the group's {ShareConfigs.DeadLetterTopic}."
         )
         {
-            Commands = [.. ListRecords("dying")],
+            Commands = [.. unfit?.Commands ?? [], .. ListRecords("dying")],
             Record = first.PlaceOf(first.Content.In(JobState.Dying)!.First),
         };
     }

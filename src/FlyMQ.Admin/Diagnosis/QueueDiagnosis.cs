@@ -57,7 +57,9 @@ internal static class QueueDiagnosis
         List<Finding> warnings =
         [
             .. records.Backoff(isLong: false),
-            .. queue.Warnings,
+            .. queue.Warnings.Where(warning =>
+                warning.Reason != JobCauses.UnfitTopic || !causes.Exists(cause => cause.Reason == "dead_letters")
+            ),
             .. LagWarnings.Retention(
                 facts with
                 {
@@ -98,7 +100,7 @@ internal static class QueueDiagnosis
             ];
             return (
                 Ok,
-                $"The group is not late: it has {(counts.Count == 0 ? "finished all records" : List(counts))}."
+                $"The group is not late: it has {(counts.Count == 0 ? "no unfinished records" : List(counts))}."
             );
         }
 

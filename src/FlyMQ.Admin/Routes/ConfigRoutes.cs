@@ -3,6 +3,7 @@ using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -52,6 +53,7 @@ internal static class ConfigRoutes
     internal static async Task<ChangeResult> ChangeAsync(AdminCall call, ChangeConfigs body)
     {
         var topic = await call.TopicAsync();
+        RefuseKeysOfQueues(body.Configs.Where(config => config.Value is not null).Select(config => config.Key));
         var change = await AlterAsync(
             call,
             ConfigResource.Topic(topic.Name),
@@ -68,9 +70,13 @@ internal static class ConfigRoutes
         // Kafka's request accepts the deletion of any key, so a mistyped one would seem to be reset.
         if (body.Configs.Keys.FirstOrDefault(name => GroupConfigs.Table.Find(name) is null) is { } unknown)
         {
-            throw ApiException.Bad($"A group has no key {unknown}. Its keys are listed by: flymq-cli groups configs");
+            var advice = ConfigTable.Of(ConfigResourceType.Topic)!.Find(unknown) is null
+                ? "Its keys are listed by: flymq-cli groups configs"
+                : "A topic has: flymq-cli topics alter";
+            throw ApiException.Bad($"A group has no key {unknown}. {advice}");
         }
 
+        var warnings = await QueueWarnings.OfChangeAsync(call, id, body);
         var change = await AlterAsync(
             call,
             new ConfigResource(ConfigResourceType.Group, id),
@@ -78,7 +84,8 @@ internal static class ConfigRoutes
             node: null,
             $"The group {id}"
         );
-        return change with { Summary = change.Summary + await DelayWarnings.OfGroupChangeAsync(call, id, body) };
+        var delays = await DelayWarnings.OfGroupChangeAsync(call, id, body);
+        return change with { Summary = change.Summary + delays + warnings };
     }
 
     internal static Task<ChangeResult> ChangeNodeAsync(AdminCall call, ChangeConfigs body)
@@ -98,6 +105,16 @@ internal static class ConfigRoutes
             from key in body.Configs.Keys.Where(own.ContainsKey)
             select $" Node {node} keeps its own {key}={own[key]}.";
         return change with { Summary = change.Summary + string.Concat(overrides) };
+    }
+
+    /// <summary>In other brokers the queue has these keys, so users try them on the topic.</summary>
+    internal static void RefuseKeysOfQueues(IEnumerable<string> keysOfTopic)
+    {
+        if (keysOfTopic.FirstOrDefault(ShareConfigs.Has) is { } key)
+        {
+            var message = $"A topic has no key {key}. A share group has: flymq-cli groups alter";
+            throw ApiException.Of(ErrorCode.InvalidConfig, "", message);
+        }
     }
 
     // Kafka's request accepts the deletion of any key, so a mistyped one would seem to be reset.
@@ -143,6 +160,12 @@ internal static class ConfigRoutes
             : node is null ? source == ConfigSource.DynamicDefaultBroker
             : source is ConfigSource.DynamicBroker or ConfigSource.StaticBroker;
         var described = await call.DescribeConfigsAsync(resource, node);
+        // Kafka's request lists the keys of streams groups, which are refused.
+        described.RemoveAll(c =>
+            resource.Type == ConfigResourceType.Group
+            && c.Name.StartsWith("streams.", StringComparison.Ordinal)
+            && !IsSet((ConfigSource)c.ConfigSource)
+        );
         // Kafka's request leaves these out until they are set, and the console sets only what is listed.
         var unset =
             from key in resource.Type == ConfigResourceType.Topic ? SchemaConfigs.Keys : []

@@ -17,6 +17,9 @@ internal sealed record DescribedGroup(string Type, string State, string Assignor
 
     private const sbyte ClassicMember = 0;
 
+    /// <summary>Of a share group only. They need not exist, and the user may have no right to know them.</summary>
+    public IReadOnlyList<string> SubscribedTopics { get; init; } = [];
+
     public static DescribedGroup Of(DescribeGroupsResponse.DescribedGroup group) =>
         new(
             Classic,
@@ -61,7 +64,10 @@ internal sealed record DescribedGroup(string Type, string State, string Assignor
                 m.ClientHost.TrimStart('/'),
                 m.Assignment.TopicPartitions.ConvertAll(t => new TopicPartitions(t.TopicName, t.Partitions))
             ))
-        );
+        )
+        {
+            SubscribedTopics = [.. group.Members.SelectMany(m => m.SubscribedTopicNames).Distinct()],
+        };
 
     private static List<TopicPartitions> AssignmentOf(ConsumerGroupDescribeResponse.Assignment assignment) =>
         assignment.TopicPartitions.ConvertAll(t => new TopicPartitions(t.TopicName, t.Partitions));

@@ -1,7 +1,9 @@
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
@@ -13,6 +15,9 @@ namespace FlyMQ.Admin.Routes;
 /// <summary>Works out a group's new offsets, commits them, and records that in the audit trail.</summary>
 internal static class OffsetReset
 {
+    private const string ForQueues =
+        " All records from there on are delivered, also those that were finished. Earlier ones are dropped without a dead letter.";
+
     internal static async Task<ResetResult> ResetAsync(AdminCall call, ResetOffsets body)
     {
         Check(body);
@@ -27,8 +32,10 @@ internal static class OffsetReset
             group is { Members.Count: > 0 } ? ErrorCode.NonEmptyGroup : ErrorCode.None,
             $"The group {id}"
         );
-        var isShared = group?.Type == DescribedGroup.Share;
-        var committed = await (isShared ? ShareOffsets.StartsAsync(call, id) : GroupRoutes.CommittedAsync(call, id));
+        var isShared = group is null ? HasShareKeys(call, id) : group.Type == DescribedGroup.Share;
+        var committed = await (
+            isShared && group is not null ? ShareOffsets.StartsAsync(call, id) : GroupRoutes.CommittedAsync(call, id)
+        );
         var asked = body.Topics
             ??
             [
@@ -61,9 +68,14 @@ internal static class OffsetReset
 
         return new ResetResult(call.DryRun, moves)
         {
-            Understood = Understood.Reset(body, to.Describe(call.Now), moves),
+            Understood = Understood.Reset(body, to.Describe(call.Now), moves) + (isShared ? ForQueues : ""),
         };
     }
+
+    /// <summary>Offsets that a consumer group is given would keep the workers of such a group from ever joining.</summary>
+    private static bool HasShareKeys(AdminCall call, string id) =>
+        MetadataVersions.Of(call.Image) >= MetadataVersions.ShareGroups
+        && call.Image.ConfigsOf(new ConfigResource(ConfigResourceType.Group, id)).Keys.Any(ShareConfigs.Has);
 
     private static void Check(ResetOffsets body)
     {

@@ -42,11 +42,16 @@ internal static class QueueRoutes
             .Partitions.Select(p => p.Topic)
             .Union(group.Members.SelectMany(m => m.Assignment, (_, t) => t.Topic));
         var letters = queue.Rules.DeadLetterTopic;
+        var isVisible = letters.Length > 0 && call.May(AclOperation.Describe, Resource.Topic(letters));
         return queue with
         {
-            DeadLetterTopic =
-                letters.Length > 0 && call.May(AclOperation.Describe, Resource.Topic(letters)) ? letters : null,
-            Warnings = [.. DelayWarnings.Of(call, id, queue.Rules.MaxDelayMs, topics)],
+            DeadLetterTopic = isVisible ? letters : null,
+            Warnings =
+            [
+                .. QueueWarnings.OfMissingTopics(call, group.SubscribedTopics),
+                .. isVisible ? QueueWarnings.OfDeadLetterTopic(call, letters) : [],
+                .. DelayWarnings.Of(call, id, queue.Rules.MaxDelayMs, topics),
+            ],
         };
     }
 

@@ -138,6 +138,7 @@ internal static class TopicRoutes
 
     internal static async Task<CreatedTopic> CreateAsync(AdminCall call, CreateTopic body)
     {
+        ConfigRoutes.RefuseKeysOfQueues(body.Configs?.Keys ?? []);
         var topic = new CreateTopicsRequest.CreatableTopic
         {
             Name = body.Name,

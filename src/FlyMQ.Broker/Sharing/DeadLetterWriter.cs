@@ -1,6 +1,5 @@
 using System.Buffers;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Sharing;
@@ -77,35 +76,20 @@ internal sealed class DeadLetterWriter : IDisposable
 
     public void Dispose() => _calls.Dispose();
 
-    // Whoever may configure a group must not be able to write to just any topic. So the topic has to agree.
     private (TopicIdPartition Target, int MaxBytes, string? Problem) Find(string name, int sourcePartition)
     {
         var image = _parts.Metadata.Image;
-        var prefix = _parts.Configs.Broker(image, ShareConfigs.DeadLetterPrefix) ?? "";
-        return image.TopicOrNull(name) switch
+        if (DeadLetterTopics.ObstacleOf(name, image, _parts.Configs) is { } obstacle)
         {
-            _ when !name.StartsWith(prefix, StringComparison.Ordinal) => (
-                default,
-                0,
-                $"Its name has to begin with \"{prefix}\"."
-            ),
-            null or { IsInternal: true } => (default, 0, "There is no such topic."),
-            var topic when topic.Configs.GetValueOrDefault(ShareConfigs.TakesDeadLetters) != "true" => (
-                default,
-                0,
-                $"It needs {ShareConfigs.TakesDeadLetters}=true."
-            ),
-            var topic when _parts.Configs.TopicConfig(image, topic).Compact => (
-                default,
-                0,
-                "It needs cleanup.policy=delete, because compaction would delete letters."
-            ),
-            var topic => (
-                new TopicIdPartition(topic.Id, sourcePartition % topic.Partitions.Length),
-                Math.Min(_parts.Configs.TopicConfig(image, topic).MaxMessageBytes, _parts.Work.RewrittenBytes),
-                null
-            ),
-        };
+            return (default, 0, obstacle.Reason);
+        }
+
+        var topic = image.TopicOrNull(name)!;
+        return (
+            new TopicIdPartition(topic.Id, sourcePartition % topic.Partitions.Length),
+            Math.Min(_parts.Configs.TopicConfig(image, topic).MaxMessageBytes, _parts.Work.RewrittenBytes),
+            null
+        );
     }
 
     private async ValueTask<WrittenLetters> AppendAsync(WriteLetters letters, CancellationToken abandoned)

@@ -38,4 +38,12 @@ internal sealed partial class ShareEvents(ILogger logger)
         "The partitions that share groups read on this node do not all fit into memory. They take turns, so jobs come late. Raise {Key}."
     )]
     public partial void TakingTurns(string key);
+
+    [LoggerMessage(
+        6210,
+        LogLevel.Information,
+        "Share group {Group} begins at offset {Offset} of {Topic}-{Partition}, and leaves out the earlier records, "
+            + "because its share.auto.offset.reset is {Reset}."
+    )]
+    public partial void LeavesOut(string group, long offset, string topic, int partition, string reset);
 }

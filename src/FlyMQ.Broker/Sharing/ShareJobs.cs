@@ -80,12 +80,14 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
         if (start < 0)
         {
             await parts.FileReaders.EnterAsync();
-            start = StartOffsets.Find(
-                share.Partition,
-                ShareGroupConfigs.ValueOf(share.Key.Group, ShareConfigs.Reset, parts.Metadata.Image),
-                parts.RulesOf(share.Key.Group).ReadsCommitted,
-                parts.Time.GetUtcNow()
-            );
+            var (group, partition, now) = (share.Key.Group, share.Partition, parts.Time.GetUtcNow());
+            var reset = ShareGroupConfigs.ValueOf(group, ShareConfigs.Reset, parts.Metadata.Image);
+            start = StartOffsets.Find(partition, reset, parts.RulesOf(group).ReadsCommitted, now);
+            if (start > StartOffsets.Find(partition, "earliest", readsCommitted: false, now))
+            {
+                var index = share.Key.Partition.Partition;
+                parts.Events.LeavesOut(TransactionEvents.Short(group), start.Value, partition.Topic, index, reset);
+            }
         }
 
         if (start is not null)

@@ -78,7 +78,9 @@ internal static class QueueCommands
             ("Dying", Cell.Faults(queue.Records.Dying, Tone.Warning)),
             (
                 "Dead letters",
-                queue.DeadLetterTopic is { } topic ? $"{((Cell)queue.DeadLetters).Text} in {topic}" : null
+                queue.DeadLetterTopic is not { } topic ? null
+                : queue.DeadLetters is null ? $"go to {topic}"
+                : $"{((Cell)queue.DeadLetters).Text} in {topic}"
             ),
         ];
 

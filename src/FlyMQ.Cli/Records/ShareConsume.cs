@@ -37,6 +37,9 @@ internal static class ShareConsume
     public static async Task ReadAsync(Invocation run, string format, long limit)
     {
         var options = await OptionsAsync(run);
+        var notice = run.Get(Servers) is null
+            ? await QueueStart.NoticeAsync(run.Api, options.Group, run.Get(Names.Topic))
+            : null;
         using var progress = new ProgressLine(run.Terminal, ProgressLine.UsualDelay);
         using var output = new RecordOutput(
             run.Terminal,
@@ -48,6 +51,11 @@ internal static class ShareConsume
         try
         {
             await using var queue = await QueueConsumer.ConnectAsync(options, run.Cancellation);
+            if (notice is not null)
+            {
+                run.Terminal.Tell($"flymq-cli: {notice}");
+            }
+
             await foreach (var job in queue.ReadAllAsync(run.Cancellation))
             {
                 // A record that cannot be written is not accepted, and goes back to the queue.

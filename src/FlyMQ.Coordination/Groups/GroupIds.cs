@@ -1,6 +1,6 @@
 namespace FlyMQ.Coordination.Groups;
 
-/// <summary>The limit on the ids of groups.</summary>
+/// <summary>The limits on the ids of groups.</summary>
 internal static class GroupIds
 {
     /// <summary>
@@ -10,4 +10,8 @@ internal static class GroupIds
     public const int LongestNew = 255;
 
     public static string TooLong => $"A group id has at most {LongestNew} characters.";
+
+    /// <summary>For a member of one kind that joins with the id of another.</summary>
+    public static string TakenBy(Group other) =>
+        $"A {other.Kind} group has this id. Choose another id, or delete that group.";
 }

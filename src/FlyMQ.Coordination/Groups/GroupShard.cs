@@ -167,7 +167,7 @@ public sealed partial class GroupShard : ICoordinatorShard
 
         if (beat.IsJoin && _admission.FirstJoinProblem(groupId, group, isConsumer: true, beat.ClientHost) is var error and not ErrorCode.None)
         {
-            return MemberHeartbeat.Refused(error, error == ErrorCode.InvalidGroupId ? GroupIds.TooLong : null);
+            return MemberHeartbeat.Refused(error, error == ErrorCode.InvalidGroupId ? GroupIds.TooLong : group is ShareGroup ? GroupIds.TakenBy(group) : null);
         }
 
         if (group is ConsumerGroup)

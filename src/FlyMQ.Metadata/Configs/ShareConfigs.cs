@@ -132,6 +132,8 @@ internal static class ShareConfigs
             ),
         ];
 
+    public static bool Has(string name) => Keys.Any(key => key.Name == name);
+
     /// <summary>The age in a value of <see cref="Reset"/>; null if it has none.</summary>
     public static TimeSpan? AgeIn(string reset)
     {

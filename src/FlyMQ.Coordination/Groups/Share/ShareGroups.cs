@@ -66,7 +66,10 @@ internal sealed class ShareGroups(
             : ErrorCode.None;
         return error == ErrorCode.None
             ? heartbeats.Decide(Find(groupId) ?? newGroup(groupId, context), beat, effects, context)
-            : ShareHeartbeat.Refused(error, error == ErrorCode.GroupIdNotFound ? NotFound : GroupIds.TooLong);
+            : ShareHeartbeat.Refused(
+                error,
+                error == ErrorCode.GroupIdNotFound ? WhyNotFound(groupId) : GroupIds.TooLong
+            );
     }
 
     /// <inheritdoc cref="ShareStore.Load"/>
@@ -222,6 +225,9 @@ internal sealed class ShareGroups(
                 ],
             },
         };
+
+    private string WhyNotFound(string groupId) =>
+        groups.GetValueOrDefault(groupId) is { } other ? GroupIds.TakenBy(other) : NotFound;
 
     private ErrorCode CreationProblem(string groupId) =>
         groups.GetValueOrDefault(groupId) switch

@@ -161,6 +161,40 @@ public sealed class QueueRouteTests(SharedBroker shared)
     }
 
     [Fact]
+    public async Task The_log_tells_of_a_new_group_that_leaves_out_records()
+    {
+        using var folder = new TempFolder();
+        using var log = new LogLines();
+        await using var broker = await SharedBroker.StartAsync(
+            folder.Path,
+            log,
+            ("listeners", "clients=127.0.0.1:0"),
+            ("metadata.listen", "127.0.0.1:0"),
+            ("offsets.topic_num_partitions", "1")
+        );
+        using var api = new Api(broker.AdminPort);
+        await api.AskAsync<CreatedTopic>("POST topics", new CreateTopic("late", 2));
+        await using var queue = new QueueScene(api, broker.Listeners[0].Advertised.Port, "late");
+        await queue.ProduceAsync(1, ("a", 0), ("b", 0));
+
+        var taking = queue.TakeAsync();
+        await api.UntilAsync<Page<GroupInfo>>("groups", groups => groups.Items.Count > 0, pauseMs: 20);
+        await api.UntilAsync<QueueInfo>(
+            "groups/late/queue",
+            now => now.Partitions.Any(p => p.NextOffset == 2),
+            pauseMs: 20
+        );
+        await queue.ProduceAsync(1, ("c", 0));
+
+        Assert.Equal("c", (await taking).KeyText);
+        Assert.StartsWith(
+            "Share group late begins at offset 2 of late-1,",
+            log.All.Where(line => line.Contains("leaves out", StringComparison.Ordinal)).Distinct().Single(),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_delay_above_the_retention_is_warned_of()
     {
         const string warning = "Retention can delete delayed records of q.kept before they are due.";

@@ -28,6 +28,13 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
         $"{DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-ddTHH:mm:ss.fff}Z";
 
     public static Task<IRunningBroker> StartAsync(string folder, params (string, string)[] settings) =>
+        StartAsync(folder, NullLoggerFactory.Instance, settings);
+
+    public static Task<IRunningBroker> StartAsync(
+        string folder,
+        ILoggerFactory loggers,
+        params (string, string)[] settings
+    ) =>
         BrokerHost.StartAsync(
             Loading.Accepted(
                 null,
@@ -42,7 +49,7 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
                     .. settings,
                 ]
             ),
-            NullLoggerFactory.Instance,
+            loggers,
             new LogLevels(LogLevel.None),
             new BrokerWatch(TimeProvider.System),
             Assert.Fail,

@@ -77,7 +77,7 @@ export default async function groupPage(page) {
   });
   const actions = [
     span.element,
-    may(detail.group, 'Delete') && button('Delete', () => confirmDelete(id), { symbol: 'trash-can' }),
+    may(detail.group, 'Delete') && button('Delete', () => confirmDelete(id, isQueue), { symbol: 'trash-can' }),
     mayReset && button('Reset offsets', () => reset(), { symbol: 'clock-rotate-left', kind: 'primary' }),
   ];
   return [
@@ -196,10 +196,12 @@ const MEMBER_COLUMNS = [
 const noMembers = () =>
   h('p.padded.muted', 'No consumer is connected. The group keeps its offsets, and they can be reset.');
 
-const confirmDelete = (id) =>
+const confirmDelete = (id, isQueue) =>
   confirmDanger({
     title: `Delete ${visible(id)}?`,
-    text: 'This deletes the offsets of the group. Its consumers will start again where their auto.offset.reset says.',
+    text: isQueue
+      ? 'The group forgets which records are unfinished, and writes no dead letters for them. New workers begin where its share.auto.offset.reset says: by default at the end.'
+      : 'This deletes the offsets of the group. Its consumers will start again where their auto.offset.reset says.',
     submit: 'Delete group',
     async action() {
       await send('DELETE', path`groups/${id}`);

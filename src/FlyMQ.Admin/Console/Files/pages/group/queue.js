@@ -102,7 +102,7 @@ export function queueCards(page, id) {
  */
 function figures({ records, partitions, workers, dead_letter_topic: letters, dead_letters: dead }) {
   const atLeast = partitions.some((partition) => partition.is_offline) ? '≥ ' : '';
-  const written = letters ? ['in ', link(['topics', letters, 'records'], letters)] : 'no dead-letter topic';
+  const written = letters ? ['in ', link(['topics', letters, 'records'], letters)] : 'no topic, or a hidden one';
   return [
     stat(
       'Waiting',
