@@ -497,6 +497,7 @@ internal sealed class BrokerHost : IRunningBroker
         .. options.Cluster.IsCluster ? [new ReplicationSection(_nodeId, _metadata, _broker.Partitions), new KnownGroupsSection(time)] : Array.Empty<IMetricsSection>(),
         new StorageSection(_logs),
         new CleanerSection(),
+        new TieringSection(() => _broker.Tiering?.Tiers),
         new RequestsSection(_broker),
         new ClientsSection(_broker),
         new JournalSection(_logs, options.DataDir),
