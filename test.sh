@@ -98,7 +98,7 @@ export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin"
 # No test lets AWS' SDK look for the credentials of the machine.
 export AWS_EC2_METADATA_DISABLED=true
 install() {
-  if [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Server.Tests "* ]]; then install_stores; fi
+  if [[ $mode != fast && $mode != times && " ${projects[*]} " =~ \ FlyMQ\.(Server\.Tests|Verification)\  ]]; then install_stores; fi
   if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools
   elif [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Verification "* ]]; then needs=("${fault_needs[@]}"); install_clients; fi
 }

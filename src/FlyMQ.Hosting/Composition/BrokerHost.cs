@@ -296,6 +296,8 @@ internal sealed class BrokerHost : IRunningBroker
         _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with
         {
             SchemaChecks = (topic, asked) => new TopicCheck(topic, asked, _metadata, codecs, hidesNames: options.Authorization is not null),
+            NewObjectStore = options is { Bucket.Name: not null, OpenBucket: { } open } ? () => open(options.Bucket) : null,
+            ObjectPrefix = options.Bucket.Prefix, Tiering = options.Tiering,
             IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
             HasCrashed = hasCrashed, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
         });

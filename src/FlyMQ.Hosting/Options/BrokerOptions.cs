@@ -104,6 +104,9 @@ public sealed record BrokerOptions
 
     internal Tiering.BucketOptions Bucket { get; init; }
 
+    /// <summary>Reaches <see cref="Bucket"/>. The program supplies it, so that a library needs no SDK. Null if it cannot.</summary>
+    internal Func<Tiering.BucketOptions, Tiering.IObjectStore>? OpenBucket { get; init; }
+
     public AuditOptions Audit { get; init; }
 
     public NetworkLimits Network { get; init; }

@@ -1,6 +1,7 @@
 using FlyMQ.Server.Commands;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.S3;
+using FlyMQ.Verification.Running;
 
 namespace FlyMQ.Server.Tests.Buckets;
 
@@ -20,7 +21,7 @@ public sealed class RealStoreTests
     public async Task Config_check_tries_the_bucket_names_the_wrong_key_and_leaves_nothing()
     {
         await using var server = await LocalStore.StartAsync("minio-tls");
-        var bucket = server.Bucket;
+        var bucket = OptionsOf(server);
 
         Assert.Equal("The configuration is good.\n", await CheckAsync(bucket));
         await AssertNamesAsync(bucket with { Name = "other" }, "bucket", "there is no such bucket");
@@ -33,6 +34,17 @@ public sealed class RealStoreTests
         using var store = new S3Store(bucket, TimeProvider.System);
         Assert.Empty((await store.ListAsync("", after: null, Ending)).Objects);
     }
+
+    private static BucketOptions OptionsOf(LocalStore server) =>
+        new()
+        {
+            Name = LocalStore.Bucket,
+            Endpoint = server.Endpoint,
+            Region = server.Region,
+            AccessKeyId = LocalStore.KeyId,
+            SecretAccessKey = LocalStore.Secret,
+            CertificateFile = server.CertificateFile,
+        };
 
     private static async Task AssertNamesAsync(BucketOptions bucket, string key, string reason)
     {
@@ -65,7 +77,7 @@ public sealed class RealStoreTests
     private static async Task KeepsPromisesAsync(string kind, int listed)
     {
         await using var server = await LocalStore.StartAsync(kind);
-        using var store = new S3Store(server.Bucket, TimeProvider.System);
+        using var store = new S3Store(OptionsOf(server), TimeProvider.System);
         var content = new byte[(3 << 20) + 17];
         new Random(1).NextBytes(content);
 
@@ -80,7 +92,7 @@ public sealed class RealStoreTests
         Assert.Empty(await ReadAsync("a/copy", content.Length - 5, 100));
         Assert.Equal(ObjectFault.Missing, await FaultOfAsync(() => ReadAsync("a/b.data", 0, 1)));
         Assert.Equal(ObjectFault.Missing, await FaultOfAsync(() => store.CopyAsync("a/b.data", "a/c", Ending)));
-        using (var elsewhere = new S3Store(server.Bucket with { Name = "other" }, TimeProvider.System))
+        using (var elsewhere = new S3Store(OptionsOf(server) with { Name = "other" }, TimeProvider.System))
         {
             Assert.Equal(
                 ObjectFault.Refused,

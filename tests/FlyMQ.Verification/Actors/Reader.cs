@@ -144,7 +144,7 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
         return read.End;
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> Batches(FetchResponse.PartitionData answer)
+    public static IEnumerable<ReadOnlyMemory<byte>> Batches(FetchResponse.PartitionData answer)
     {
         if (answer.Records is not SequenceRecordsSource { Length: > 0 } source)
         {

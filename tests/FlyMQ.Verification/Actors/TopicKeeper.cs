@@ -55,6 +55,7 @@ internal sealed class TopicKeeper(Load load, int number, int keepers, Random ran
     private async Task<TopicModel> CreateAsync(int topic, int incarnation)
     {
         var profile = TopicProfile.Choose(random, load.TopicsMayExpire);
+        profile = load.IsTiered ? profile with { IsTiered = true, SegmentMs = random.Next(1000, 4000) } : profile;
         var name = Topics.NameOf(topic);
         var request = new CreateTopicsRequest
         {

@@ -37,7 +37,7 @@ internal static class ReplicaComparison
         {
             // Retention goes on after the last reading, and each replica has segments of its own.
             var first = stored.Count == 0 ? end : stored.Keys.Min();
-            var due = read.Where(batch => batch.Base >= first || !MayHaveExpired(batch, profile));
+            var due = read.Where(batch => batch.Base >= first || !(profile.IsTiered || MayHaveExpired(batch, profile)));
             if (due.Where(batch => !Has(stored, batch)).Take(1).ToList() is [var missing])
             {
                 partition.Report(Wrong.Replica, missing.Base, $"{missing} in replica {index + 1}", "none or another");

@@ -11,6 +11,8 @@ internal sealed record TopicProfile(int Partitions, long RetentionMs, long Reten
 {
     private const int SmallestSegment = 1 << 20;
 
+    public bool IsTiered { get; init; }
+
     public static TopicProfile Choose(Random random, bool mayExpire)
     {
         var partitions = random.Next(1, 6);
@@ -28,6 +30,7 @@ internal sealed record TopicProfile(int Partitions, long RetentionMs, long Reten
     public IEnumerable<(string Key, string Value)> Configs() =>
     [
         ("segment.bytes", Text(SmallestSegment)), ("segment.ms", Text(SegmentMs)), ("retention.ms", Text(RetentionMs)), ("retention.bytes", Text(RetentionBytes)),
+        .. IsTiered ? [("remote.storage.enable", "true"), ("local.retention.ms", "1000")] : Array.Empty<(string, string)>(),
     ];
 
     private static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);

@@ -32,6 +32,8 @@ internal sealed class Load : IAsyncDisposable
 
     public bool TopicsMayExpire => !_options.Avoid.HasFlag(Avoid.Retention);
 
+    public bool IsTiered => _options.IsTiered;
+
     /// <summary>Null for a single node.</summary>
     public ClusterUnderTest? Cluster { get; }
     public Topics Topics { get; }

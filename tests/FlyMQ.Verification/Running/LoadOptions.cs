@@ -45,6 +45,8 @@ internal sealed record LoadOptions
     public int LastingTopics { get; init; }
     /// <summary>The mean time that a cluster's clients rest between their requests.</summary>
     public int RestMs { get; init; }
+    /// <summary>The topics keep only seconds on the disk. The nodes need the settings of a bucket.</summary>
+    public bool IsTiered { get; init; }
     /// <summary>The broker's program.</summary>
     public required string Binary { get; init; }
 }

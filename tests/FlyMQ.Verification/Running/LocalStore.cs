@@ -2,27 +2,37 @@ using System.Diagnostics;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
-using FlyMQ.Tiering;
-using FlyMQ.Tiering.S3;
 
-namespace FlyMQ.Server.Tests.Buckets;
+namespace FlyMQ.Verification.Running;
 
 /// <summary>A real MinIO or Garage on loopback, with one empty bucket and a static key.</summary>
 internal sealed class LocalStore : IAsyncDisposable
 {
-    private const string KeyId = "GK0123456789abcdef01234567",
+    public const string Bucket = "records",
+        KeyId = "GK0123456789abcdef01234567",
         Secret = "5ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2";
 
     private readonly TestCertificates _certificates = new();
     private readonly int _port = FreePorts.Take(2);
     private Process? _server;
+    private ProcessStartInfo? _start;
 
-    public BucketOptions Bucket { get; private set; } =
+    public Uri Endpoint => new($"{(CertificateFile is null ? "http" : "https")}://127.0.0.1:{_port}");
+
+    public string? Region { get; private set; }
+
+    public string? CertificateFile { get; private set; }
+
+    /// <summary>The keys of a broker that uses the bucket.</summary>
+    public Dictionary<string, string> Settings =>
         new()
         {
-            Name = "records",
-            AccessKeyId = KeyId,
-            SecretAccessKey = Secret,
+            ["tiering.s3.bucket"] = Bucket,
+            ["tiering.s3.endpoint"] = Endpoint.ToString(),
+            ["tiering.s3.region"] = Region ?? "",
+            ["tiering.s3.access_key_id"] = KeyId,
+            ["tiering.s3.secret_access_key"] = Secret,
+            ["tiering.s3.certificate_file"] = CertificateFile ?? "",
         };
 
     private string Folder => _certificates.Folder;
@@ -49,15 +59,23 @@ internal sealed class LocalStore : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public async Task KillAsync()
     {
         if (_server is not null)
         {
             _server.Kill();
             await _server.WaitForExitAsync();
             _server.Dispose();
+            _server = null;
         }
+    }
 
+    /// <summary>Does not wait until it answers.</summary>
+    public void StartAgain() => _server = Process.Start(_start!);
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
         _certificates.Dispose();
     }
 
@@ -71,11 +89,7 @@ internal sealed class LocalStore : IAsyncDisposable
             File.Copy(TestCertificates.KeyOf(issued), Path.Combine(certificates, "private.key"));
         }
 
-        Bucket = Bucket with
-        {
-            Endpoint = new Uri($"{(hasTls ? "https" : "http")}://127.0.0.1:{_port}"),
-            CertificateFile = hasTls ? _certificates.AuthorityFile : null,
-        };
+        CertificateFile = hasTls ? _certificates.AuthorityFile : null;
         Start(
             program,
             ["server", "--quiet", $"--address=127.0.0.1:{_port}", $"--certs-dir={certificates}", $"{Folder}/data"],
@@ -87,8 +101,14 @@ internal sealed class LocalStore : IAsyncDisposable
                 ["MINIO_UPDATE"] = "off",
             }
         );
-        using var client = S3Clients.For(Bucket);
-        await RetryAsync(() => client.PutBucketAsync(Bucket.Name));
+        string[] creation =
+        [
+            .. $"-sS --fail-with-body --noproxy * -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -u {KeyId}:{Secret}".Split(' '),
+            .. $"-H x-amz-content-sha256:UNSIGNED-PAYLOAD {Endpoint}{Bucket} --cacert".Split(' '),
+            _certificates.AuthorityFile,
+        ];
+        var curl = Programs.Require("curl");
+        await RetryAsync(async () => (await ProgramRun.OfAsync(curl, creation)).Succeeded());
     }
 
     private async Task StartGarageAsync(string program)
@@ -109,14 +129,14 @@ internal sealed class LocalStore : IAsyncDisposable
             api_bind_addr = "127.0.0.1:{_port}"
             """
         );
-        Bucket = Bucket with { Endpoint = new Uri($"http://127.0.0.1:{_port}"), Region = "garage" };
+        Region = "garage";
         Start(program, ["-c", config, "server"], []);
         await RetryAsync(() => RunAsync("status"));
         await RunAsync($"layout assign -z here -c 1G {(await RunAsync("node id -q")).Split('@')[0]}");
         await RunAsync("layout apply --version 1");
         await RunAsync($"key import --yes {KeyId} {Secret}");
-        await RunAsync($"bucket create {Bucket.Name}");
-        await RunAsync($"bucket allow --read --write {Bucket.Name} --key {KeyId}");
+        await RunAsync($"bucket create {Bucket}");
+        await RunAsync($"bucket allow --read --write {Bucket} --key {KeyId}");
 
         async Task<string> RunAsync(string command) =>
             (await ProgramRun.OfAsync(program, ["-c", config, .. command.Split(' ')])).Succeeded().Output;
@@ -124,22 +144,22 @@ internal sealed class LocalStore : IAsyncDisposable
 
     private void Start(string program, string[] arguments, Dictionary<string, string> variables)
     {
-        var start = new ProcessStartInfo("sh", ["-c", "exec \"$@\" > log 2>&1", "sh", program, .. arguments])
+        _start = new ProcessStartInfo("sh", ["-c", "exec \"$@\" > log 2>&1", "sh", program, .. arguments])
         {
             WorkingDirectory = Folder,
         };
         foreach (var (name, value) in variables.Append(new("HOME", Folder)))
         {
-            start.Environment[name] = value;
+            _start.Environment[name] = value;
         }
 
-        _server = Process.Start(start);
+        StartAgain();
     }
 
     private async Task RetryAsync(Func<Task> call)
     {
         var began = Stopwatch.StartNew();
-        while (await Record.ExceptionAsync(call) is { } error)
+        while (await Xunit.Record.ExceptionAsync(call) is { } error)
         {
             if (_server!.HasExited || began.Elapsed > TimeSpan.FromMinutes(2))
             {
