@@ -17,8 +17,17 @@ public sealed class GuardedBroker : SampleBroker
 
     internal static readonly AclResourceType[] ResourceTypes = [AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster, AclResourceType.TransactionalId];
 
+    private Authorizer? _authorizer;
+
     internal static AclRule Allow(IPAddress host, AclOperation operation, AclResourceType type, string name = AclRule.Wildcard) =>
         new(type, name, AclPatternType.Literal, Principal.Anonymous.ToString(), host.ToString(), operation, AclPermission.Allow);
+
+    /// <summary>Returns when the rules are in force, as CreateAcls does.</summary>
+    internal async Task AddAsync(params AclRule[] rules)
+    {
+        await Metadata.ProposeAsync(new CreateAcls(Guid.NewGuid(), [.. rules]));
+        await _authorizer!.CatchUpAsync();
+    }
 
     protected override BrokerParts Change(BrokerParts parts)
     {
@@ -27,6 +36,6 @@ public sealed class GuardedBroker : SampleBroker
             Allow(IPAddress.Loopback, AclOperation.All, type), Allow(Denied, AclOperation.All, type), Allow(Denied, AclOperation.All, type) with { Permission = AclPermission.Deny },
         });
         Assert.True(Metadata.ProposeAsync(new CreateAcls(Guid.NewGuid(), [.. rules]), CancellationToken.None).AsTask().IsCompletedSuccessfully);
-        return parts with { Authorizer = new Authorizer(new AuthorizerOptions([]), () => Metadata.Image) };
+        return parts with { Authorizer = _authorizer = new Authorizer(new AuthorizerOptions([]), () => Metadata.Image) };
     }
 }

@@ -218,16 +218,12 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await using var scene = await ShareScene.OpenAsync(guarded);
         var entitled = await scene.JoinAsync();
         var right = GuardedBroker.Allow(GuardedBroker.Stranger, AclOperation.Read, AclResourceType.Topic);
-        await guarded.Metadata.ProposeAsync(
-            new CreateAcls(Guid.NewGuid(), [right, right with { ResourceType = AclResourceType.Group }])
-        );
+        await guarded.AddAsync(right, right with { ResourceType = AclResourceType.Group });
         await using var connection = await Client.ConnectAsync(guarded.Address, GuardedBroker.Stranger);
         var waiting = new Worker(connection, scene, "dismissed").FetchAsync();
         await scene.UntilProgressAsync(0, 0);
 
-        await guarded.Metadata.ProposeAsync(
-            new CreateAcls(Guid.NewGuid(), [right with { Permission = AclPermission.Deny }])
-        );
+        await guarded.AddAsync(right with { Permission = AclPermission.Deny });
         await scene.ProduceAsync("secret");
 
         Assert.Equal(["", "secret"], [await waiting, await entitled.FetchAsync()]);
