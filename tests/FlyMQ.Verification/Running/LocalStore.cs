@@ -103,7 +103,9 @@ internal sealed class LocalStore : IAsyncDisposable
         );
         string[] creation =
         [
-            .. $"-sS --fail-with-body --noproxy * -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -u {KeyId}:{Secret}".Split(' '),
+            .. $"-sS --fail-with-body --noproxy * -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -u {KeyId}:{Secret}".Split(
+                ' '
+            ),
             .. $"-H x-amz-content-sha256:UNSIGNED-PAYLOAD {Endpoint}{Bucket} --cacert".Split(' '),
             _certificates.AuthorityFile,
         ];

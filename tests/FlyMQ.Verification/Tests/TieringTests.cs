@@ -11,31 +11,28 @@ public sealed class TieringTests
 {
     [Fact]
     public Task Records_in_MinIO_outlast_kills_a_replaced_node_and_an_outage_of_the_bucket() =>
-        UnderLoadAsync(
-            "minio-tls",
-            async scene =>
+        UnderLoadAsync("minio-tls", async scene =>
+        {
+            foreach (var node in ClusterUnderTest.Ids)
             {
-                foreach (var node in ClusterUnderTest.Ids)
-                {
-                    await scene.KillAndStartAsync(node, isReplaced: false);
-                }
-
-                scene.Cluster.Note("the bucket is away");
-                await scene.Store.KillAsync();
-                await scene.Chaos.HoldAsync(5000, 8000);
-                await scene.Chaos.ProgressAsync();
-                await scene.Chaos.KillAllAsync();
-                await scene.Chaos.HealAsync();
-                await scene.Chaos.ProgressAsync();
-                scene.Cluster.Note("the bucket is back");
-                scene.Store.StartAgain();
-                await scene.UntilBucketIsReadAsync();
-                await scene.KillAndStartAsync(node: 2, isReplaced: true);
-                // So the new node leads some partitions.
-                await scene.KillAndStartAsync(node: 1, isReplaced: false);
-                await scene.KillAndStartAsync(node: 3, isReplaced: false);
+                await scene.KillAndStartAsync(node, isReplaced: false);
             }
-        );
+
+            scene.Cluster.Note("the bucket is away");
+            await scene.Store.KillAsync();
+            await scene.Chaos.HoldAsync(5000, 8000);
+            await scene.Chaos.ProgressAsync();
+            await scene.Chaos.KillAllAsync();
+            await scene.Chaos.HealAsync();
+            await scene.Chaos.ProgressAsync();
+            scene.Cluster.Note("the bucket is back");
+            scene.Store.StartAgain();
+            await scene.UntilBucketIsReadAsync();
+            await scene.KillAndStartAsync(node: 2, isReplaced: true);
+            // So the new node leads some partitions.
+            await scene.KillAndStartAsync(node: 1, isReplaced: false);
+            await scene.KillAndStartAsync(node: 3, isReplaced: false);
+        });
 
     [Fact]
     public Task Records_in_Garage_outlast_a_kill() =>
