@@ -1,7 +1,7 @@
 using FlyMQ.Server.Commands;
+using FlyMQ.Tests;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.S3;
-using FlyMQ.Verification.Running;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

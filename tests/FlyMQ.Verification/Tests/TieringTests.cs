@@ -1,3 +1,4 @@
+using FlyMQ.Tests;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Running;

@@ -3,7 +3,7 @@ using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
 
-namespace FlyMQ.Verification.Running;
+namespace FlyMQ.Tests;
 
 /// <summary>A real MinIO or Garage on loopback, with one empty bucket and a static key.</summary>
 internal sealed class LocalStore : IAsyncDisposable
