@@ -22,7 +22,7 @@ internal static class Loading
     {
         // A configuration with a data folder is one that a test starts. Its registry must not take the fixed port.
         var isStarted = flags.Any(f => f.Name == "data_dir") && !flags.Any(f => f.Name.StartsWith("schemas.", StringComparison.Ordinal));
-        var loaded = Load(file, null, isStarted ? [.. flags, ("schemas.enabled", "false")] : flags);
+        var loaded = Load(file, null, isStarted ? [.. flags, ("schemas.listen", "127.0.0.1:0")] : flags);
         Assert.Empty(loaded.Problems);
         return loaded.Options!;
     }
