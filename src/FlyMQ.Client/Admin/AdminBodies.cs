@@ -32,6 +32,13 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(RedriveResult))]
 [JsonSerializable(typeof(QueueInfo))]
 [JsonSerializable(typeof(Page<QueueRecord>))]
+[JsonSerializable(typeof(CreateMirror))]
+[JsonSerializable(typeof(ChangeMirror))]
+[JsonSerializable(typeof(MirrorPlan))]
+[JsonSerializable(typeof(Page<MirrorInfo>))]
+[JsonSerializable(typeof(MirrorStatus))]
+[JsonSerializable(typeof(PromoteMirror))]
+[JsonSerializable(typeof(MirrorPromotion))]
 internal sealed partial class AdminBodies : JsonSerializerContext
 {
     /// <summary>Knows the public bodies too.</summary>

@@ -1,0 +1,185 @@
+using System.Text.Json.Serialization;
+
+namespace FlyMQ.Client.Admin;
+
+/// <summary>The cluster that a mirror copies, and how to connect to it. It has contents, and never a file's path.</summary>
+/// <param name="Bootstrap">For example <c>one:9092,two:9092</c>.</param>
+/// <param name="Tls">Null for plain text.</param>
+/// <param name="Sasl">Null for a listener without a login.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record MirrorSource(string Bootstrap, MirrorTls? Tls = null, MirrorSasl? Sasl = null);
+
+/// <param name="TrustedCertificates">PEM. Null to trust the roots of each node's machine.</param>
+/// <param name="CertificateChain">PEM, the mirror's own certificate first. Null if it shows none.</param>
+/// <param name="PrivateKey">PEM, not encrypted.</param>
+/// <param name="CheckHostName">Whether a broker's certificate must be for the name by which it is called.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record MirrorTls(
+    string? TrustedCertificates = null,
+    string? CertificateChain = null,
+    string? PrivateKey = null,
+    bool CheckHostName = true
+)
+{
+    /// <summary>Leaves the key out.</summary>
+    public override string ToString() => "TLS";
+}
+
+/// <param name="Mechanism"><c>PLAIN</c>, <c>SCRAM-SHA-256</c> or <c>SCRAM-SHA-512</c>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record MirrorSasl(string Mechanism, string User, string Password)
+{
+    /// <summary>Leaves the password out.</summary>
+    public override string ToString() => $"{Mechanism} as {User}";
+}
+
+/// <param name="Topics">A regular expression that a topic's whole name must match. Internal topics never do.</param>
+/// <param name="Groups">The same for the groups whose offsets follow. Empty for none.</param>
+/// <param name="Acls">Whether the source's access rules are copied.</param>
+/// <param name="Quotas">Whether the source's quotas are copied.</param>
+/// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record CreateMirror(
+    string Name,
+    MirrorSource Source,
+    string Topics = ".*",
+    string Groups = ".*",
+    bool Acls = false,
+    bool Quotas = false,
+    long ThrottleBytesPerSecond = 0
+);
+
+/// <summary>Changes a mirror. What is null stays as it is.</summary>
+/// <param name="Source">Replaces the addresses and the credentials together, so stored ones never go to a new address.</param>
+/// <param name="Topics">Topics that are mirrored already go on, even if they do not match any more.</param>
+/// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record ChangeMirror(
+    MirrorSource? Source = null,
+    string? Topics = null,
+    string? Groups = null,
+    bool? Acls = null,
+    bool? Quotas = null,
+    long? ThrottleBytesPerSecond = null,
+    bool? Paused = null
+);
+
+/// <summary>What a new mirror copies.</summary>
+/// <param name="Bytes">Of one replica of all its topics. Null if the source does not tell.</param>
+/// <param name="Groups">The groups whose offsets follow.</param>
+/// <param name="Acls">The access rules that are copied.</param>
+/// <param name="Quotas">The entities whose quotas are copied.</param>
+/// <param name="Users">The source's users that this cluster lacks. Their passwords cannot be copied.</param>
+/// <param name="Problems">What is in the way, such as a missing right. Only a dry run answers with a topic that exists.</param>
+/// <param name="Notes">What is left out, and what FlyMQ does differently.</param>
+internal sealed record MirrorPlan(
+    bool DryRun,
+    string Name,
+    string SourceClusterId,
+    IReadOnlyList<PlannedTopic> Topics,
+    long? Bytes,
+    IReadOnlyList<string> Groups,
+    int Acls,
+    int Quotas,
+    IReadOnlyList<string> Users,
+    IReadOnlyList<MirrorFinding> Problems,
+    IReadOnlyList<MirrorFinding> Notes
+);
+
+/// <param name="Records">The offsets between the starts and the ends. A compacted topic has fewer records.</param>
+/// <param name="Configs">The keys that are copied.</param>
+internal sealed record PlannedTopic(
+    string Name,
+    int Partitions,
+    long Records,
+    long? Bytes,
+    IReadOnlyDictionary<string, string> Configs
+);
+
+/// <param name="Reason">A code that does not change between versions, such as <c>missing_right</c>.</param>
+/// <param name="Summary">What is the matter, and what to do. It may have text of the source.</param>
+/// <param name="Topic">Null unless it is about one topic.</param>
+internal sealed record MirrorFinding(string Reason, string Summary, string? Topic = null);
+
+/// <summary>A mirror's settings, without secrets, and its sums.</summary>
+/// <param name="State">
+/// <c>copying</c>, <c>paused</c>, <c>failing</c> if it has problems, or <c>promoted</c> if it has had topics and has none left.
+/// </param>
+/// <param name="Security">For example <c>TLS, SCRAM-SHA-512 as anna</c>.</param>
+/// <param name="MirroredTopics">Those that are not promoted yet.</param>
+/// <param name="LagRecords">Of all partitions. Null if that of one is not known, like <paramref name="LagSeconds"/>.</param>
+/// <param name="LagSeconds">Of the partition that is furthest behind.</param>
+internal sealed record MirrorInfo(
+    string Name,
+    string State,
+    string Bootstrap,
+    string Security,
+    string SourceClusterId,
+    string Topics,
+    string Groups,
+    bool Acls,
+    bool Quotas,
+    long ThrottleBytesPerSecond,
+    bool Paused,
+    int MirroredTopics,
+    long? LagRecords,
+    double? LagSeconds
+);
+
+/// <param name="Finished">The topics that were promoted or deleted here. This mirror does not copy them again.</param>
+/// <param name="Groups">The groups whose offsets follow.</param>
+/// <param name="Problems">What is in the way.</param>
+/// <param name="Notes">What is left out on purpose, such as a key that FlyMQ lacks.</param>
+/// <param name="CheckedSecondsAgo">When topics and groups were last compared with the source's. Null if not yet.</param>
+internal sealed record MirrorStatus(
+    MirrorInfo Mirror,
+    IReadOnlyList<MirroredTopicInfo> Topics,
+    IReadOnlyList<string> Finished,
+    IReadOnlyList<string> Groups,
+    IReadOnlyList<MirrorFinding> Problems,
+    IReadOnlyList<MirrorFinding> Notes,
+    double? CheckedSecondsAgo,
+    IReadOnlyList<int> MissingNodes
+);
+
+/// <param name="State"><c>copying</c>, <c>paused</c>, <c>promoting</c>, or <c>stopped</c> if one of its partitions is.</param>
+internal sealed record MirroredTopicInfo(
+    string Name,
+    string State,
+    long? LagRecords,
+    double? LagSeconds,
+    IReadOnlyList<MirroredPartitionInfo> Partitions
+);
+
+/// <param name="CopiedOffset">The high watermark here. Null if the leader has not answered.</param>
+/// <param name="SourceOffset">The source's high watermark when it was last heard. Null if it has not been.</param>
+/// <param name="Stopped">Why it has stopped for good. Null if it has not.</param>
+/// <param name="Error">Why the last fetch has failed. Null if it has not.</param>
+internal sealed record MirroredPartitionInfo(
+    int Partition,
+    long? CopiedOffset,
+    long? SourceOffset,
+    long? LagRecords,
+    double? LagSeconds,
+    string? Stopped,
+    string? Error
+);
+
+/// <summary>Makes mirrored topics writable. Repeat the request until its answer is done.</summary>
+/// <param name="Topics">Null for all.</param>
+/// <param name="Force">Does not ask the source, and does not wait for it.</param>
+/// <param name="QuietSeconds">For how long the source's ends and its groups' offsets must stand still: 0 to 20.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record PromoteMirror(IReadOnlyList<string>? Topics = null, bool Force = false, int QuietSeconds = 2);
+
+/// <param name="Done">True if all the topics are writable. In a dry run: if nothing is in the way.</param>
+/// <param name="Topics">Those that the request is about.</param>
+/// <param name="WaitingFor">What passes by itself, or once the source's clients have stopped. Empty if it is done.</param>
+/// <param name="Warnings">What may be missing here. Only the answer to the request that begins the promotion has them.</param>
+internal sealed record MirrorPromotion(
+    bool DryRun,
+    bool Done,
+    IReadOnlyList<string> Topics,
+    IReadOnlyList<MirrorFinding> WaitingFor,
+    IReadOnlyList<MirrorFinding> Warnings
+);
