@@ -3,6 +3,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
@@ -130,6 +131,9 @@ public sealed record BrokerParts
 
     /// <summary>Null for the defaults.</summary>
     internal TieringOptions? Tiering { get; init; }
+
+    /// <summary>Encrypts the credentials of mirrors.</summary>
+    internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);
 
     public required TimeProvider Time { get; init; }
 

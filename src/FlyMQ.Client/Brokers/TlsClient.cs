@@ -9,6 +9,9 @@ namespace FlyMQ.Client.Brokers;
 /// <param name="own">The certificate to show, if any.</param>
 internal sealed class TlsClient(X509Certificate2Collection authorities, SslStreamCertificateContext? own)
 {
+    /// <summary>False accepts a trusted certificate for any name.</summary>
+    public bool ChecksHostName { get; init; } = true;
+
     /// <summary>The returned stream owns <paramref name="stream"/>.</summary>
     /// <exception cref="RefusedException">The broker's certificate is not trusted.</exception>
     /// <exception cref="IOException">The handshake has failed for another reason.</exception>
@@ -41,11 +44,13 @@ internal sealed class TlsClient(X509Certificate2Collection authorities, SslStrea
         }
     }
 
-    private static string? DistrustOf(SslPolicyErrors errors, X509Chain? chain, BrokerAddress address) =>
+    private string? DistrustOf(SslPolicyErrors errors, X509Chain? chain, BrokerAddress address) =>
         errors switch
         {
             SslPolicyErrors.None => null,
-            SslPolicyErrors.RemoteCertificateNameMismatch => $"is not for the name {address.Host}",
+            SslPolicyErrors.RemoteCertificateNameMismatch => ChecksHostName
+                ? $"is not for the name {address.Host}"
+                : null,
             _ => $"is not trusted: {string.Join(", ", chain?.ChainStatus.Select(status => status.Status) ?? [])}",
         };
 

@@ -40,7 +40,8 @@ internal static class ClusterStart
         await founded.Task.WaitAsync(cancellation);
     }
 
-    private static string SecretOf(ClusterOptions cluster, IFiles files)
+    /// <exception cref="StartException">There is no usable secret.</exception>
+    public static string SecretOf(ClusterOptions cluster, IFiles files)
     {
         var source = cluster.Secret is null
             ? $"{ClusterKeys.SecretFile.Name} {cluster.SecretFile}"
