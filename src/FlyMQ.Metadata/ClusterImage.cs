@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Metadata.Tiers;
@@ -82,6 +83,9 @@ public sealed record ClusterImage
 
     /// <summary>Null until a topic is tiered for the first time.</summary>
     internal TierImage? Tiers { get; init; }
+
+    /// <summary>The mirrors, by name.</summary>
+    internal ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; init; } = ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);
 
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 

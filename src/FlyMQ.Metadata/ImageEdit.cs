@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Metadata.Tiers;
@@ -63,6 +64,10 @@ internal sealed class ImageEdit(ClusterImage image)
             ConfigBytes = Image.ConfigBytes - ImageLimits.SizeOf(topic),
             Deleted = Image.Deleted.With(topic.Id),
         };
+        if (topic.Mirror is { } mark)
+        {
+            Put(Image.Mirrors[mark.Mirror].Without(topic, MirrorEnd.Deleted));
+        }
     }
 
     public void SetConfigs(ConfigResource resource, ImmutableSortedDictionary<string, string> configs)
@@ -121,6 +126,14 @@ internal sealed class ImageEdit(ClusterImage image)
     public void SetSchemas(SchemaImage schemas) => Image = Image with { Schemas = schemas };
 
     public void SetTiers(TierImage tiers) => Image = Image with { Tiers = tiers };
+
+    public void Put(MirrorImage mirror) => Image = Image with
+    {
+        Mirrors = Image.Mirrors.SetItem(mirror.Name, mirror),
+        ConfigBytes = Image.ConfigBytes + mirror.Bytes - (Image.Mirrors.GetValueOrDefault(mirror.Name)?.Bytes ?? 0),
+    };
+
+    public void Remove(MirrorImage mirror) => Image = Image with { Mirrors = Image.Mirrors.Remove(mirror.Name), ConfigBytes = Image.ConfigBytes - mirror.Bytes };
 
     public void Remember(Guid command, CommandResult result) => Image = Image with { Recent = Image.Recent.With(command, result) };
 

@@ -79,6 +79,11 @@ public sealed record ImageLimits(int Partitions, long ConfigBytes, int ValueByte
             : (ErrorCode.PolicyViolation, $"All configurations, users and quotas together would take more than {ConfigBytes} bytes. Delete some that are not needed.");
     }
 
+    /// <summary>The reason why the mirrors cannot take so many bytes more; null when they can.</summary>
+    internal CommandResult? RefusalOfMirror(ClusterImage image, long added) => added <= 0 || image.ConfigBytes + image.Schemas.Bytes + added <= ConfigBytes
+        ? null
+        : new(ErrorCode.PolicyViolation, $"All configurations and mirrors together would take more than {ConfigBytes} bytes. Delete some that are not needed.");
+
     internal static long SizeOf(QuotaEntity entity, ImmutableSortedDictionary<string, double> quotas) => quotas.IsEmpty
         ? 0
         : ResourceOverhead + (sizeof(char) * ((long)(entity.User?.Length ?? 0) + (entity.ClientId?.Length ?? 0) + (entity.Ip?.Length ?? 0)))

@@ -26,6 +26,9 @@ public static class MetadataVersions
     /// <summary>The pointers and commands of tiered storage.</summary>
     internal const short Tiering = ComparedLogs;
 
+    /// <summary>The commands of mirrors.</summary>
+    internal const short Mirrors = ComparedLogs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = ComparedLogs;
 

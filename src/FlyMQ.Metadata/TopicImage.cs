@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Tiers;
 
 namespace FlyMQ.Metadata;
@@ -14,6 +15,9 @@ public sealed record TopicImage(
 {
     /// <summary>One for each partition if the topic is tiered, else none.</summary>
     internal ImmutableArray<TierPointer> Pointers { get; init; } = [];
+
+    /// <summary>Null unless a mirror writes the topic.</summary>
+    internal MirroredTopic? Mirror { get; init; }
 
     internal TierPointer? PointerOrNull(int partition) =>
         (uint)partition < (uint)Pointers.Length ? Pointers[partition] : null;

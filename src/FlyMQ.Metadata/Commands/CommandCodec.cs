@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
@@ -90,6 +91,14 @@ public static class CommandCodec
             (CommandType.RegisterSchema, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RegisterSchema.Read(head.Id, ref r)),
             (CommandType.DeleteSchemas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => DeleteSchemas.Read(head.Id, ref r)),
             (CommandType.SetSchemaSettings, 1, _, _, _) => reader.Struct((ref MetadataReader r) => SetSchemaSettings.Read(head.Id, ref r)),
+            (CommandType.CreateMirror, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CreateMirror.Read(head.Id, ref r)),
+            (CommandType.UpdateMirror, 1, _, _, _) => reader.Struct((ref MetadataReader r) => UpdateMirror.Read(head.Id, ref r)),
+            (CommandType.DeleteMirror, 1, _, _, _) => reader.Struct((ref MetadataReader r) => new DeleteMirror(head.Id, r.Uuid())),
+            (CommandType.CreateMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CreateMirroredTopics.Read(head.Id, ref r)),
+            (CommandType.GrowMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => GrowMirroredTopics.Read(head.Id, ref r)),
+            (CommandType.PromoteMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => PromoteMirroredTopics.Read(head.Id, ref r)),
+            (CommandType.ReportMirroredPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportMirroredPartitions.Read(head.Id, ref r)),
+            (CommandType.RetryMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RetryMirroredTopics.Read(head.Id, ref r)),
             (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),
             (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),
             (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),

@@ -34,4 +34,12 @@ internal enum CommandType
     ReserveCatalog = 61,
     AnnounceCatalog = 62,
     FenceUploads = 63,
+    CreateMirror = 70,
+    UpdateMirror = 71,
+    DeleteMirror = 72,
+    CreateMirroredTopics = 73,
+    GrowMirroredTopics = 74,
+    PromoteMirroredTopics = 75,
+    ReportMirroredPartitions = 76,
+    RetryMirroredTopics = 77,
 }

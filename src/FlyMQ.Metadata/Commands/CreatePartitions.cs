@@ -21,11 +21,20 @@ public sealed record CreatePartitions(Guid Id, ImmutableArray<NewPartitions> Top
 
     internal override CommandResult Apply(ImageEdit edit) => CommandResult.Ok with { Items = [.. Topics.Select(t => Add(edit, t, Limits))] };
 
-    private static CommandItem Add(ImageEdit edit, NewPartitions added, ImageLimits limits)
+    /// <summary>Why clients cannot add partitions to a topic; null if they can.</summary>
+    internal static string? RefusalOfMirrored(TopicImage topic) =>
+        topic.Mirror is { } mark ? $"The topic is a copy that the mirror '{mark.Mirror}' writes. Add the partitions at the source." : null;
+
+    internal static CommandItem Add(ImageEdit edit, NewPartitions added, ImageLimits limits, bool isMirror = false)
     {
         if (edit.Image.TopicOrNull(added.TopicId) is not { } topic)
         {
             return new CommandItem("", added.TopicId, -1, ErrorCode.UnknownTopicOrPartition);
+        }
+
+        if (!isMirror && RefusalOfMirrored(topic) is { } refusal)
+        {
+            return new CommandItem(topic.Name, topic.Id, -1, ErrorCode.PolicyViolation, refusal);
         }
 
         if (topic.Partitions.Length != added.ExpectedCount)

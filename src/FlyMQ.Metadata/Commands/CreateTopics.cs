@@ -18,22 +18,25 @@ public sealed record CreateTopics(Guid Id, ImmutableArray<NewTopic> Topics) : Me
     /// <summary>The bounds under which topics are created now.</summary>
     public static ImageLimits LimitsOf(IEnumerable<NewTopic> topics, ImageLimits node) => topics.All(t => t.IsInternal) ? node.WithReserve() : node;
 
-    internal override void Write(MetadataWriter writer) => writer.List(Topics, static (w, t) =>
+    internal override void Write(MetadataWriter writer) => writer.List(Topics, WriteTopic);
+
+    internal static void WriteTopic(MetadataWriter w, NewTopic t)
     {
         w.Uuid(t.TopicId);
         w.Text(t.Name);
         w.Bool(t.IsInternal);
         w.List(t.Assignments, static (w, replicas) => w.Ints(replicas.AsSpan()));
         w.Map(t.Configs);
-    });
+    }
 
-    internal static CreateTopics Read(Guid id, ref MetadataReader reader) => new(id, reader.List(static (ref MetadataReader r) => new NewTopic(
-        r.Uuid(), r.Text(), r.Bool(), r.List(static (ref MetadataReader r) => r.Ints()), r.Map())));
+    internal static CreateTopics Read(Guid id, ref MetadataReader reader) => new(id, reader.List(ReadTopic));
+
+    internal static NewTopic ReadTopic(ref MetadataReader r) => new(r.Uuid(), r.Text(), r.Bool(), r.List(static (ref MetadataReader r) => r.Ints()), r.Map());
 
     internal override CommandResult Apply(ImageEdit edit) =>
         CommandResult.Ok with { Items = [.. Topics.Select(topic => Create(edit, topic, Limits))] };
 
-    private static CommandItem Create(ImageEdit edit, NewTopic topic, ImageLimits limits)
+    internal static CommandItem Create(ImageEdit edit, NewTopic topic, ImageLimits limits)
     {
         if (Refusal(edit.Image, topic, limits) is var (error, message))
         {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
@@ -82,7 +83,7 @@ public static class ImageCodec
             {
                 w.Struct(i.Schemas, SchemaCodec.Write);
             }
-            else if (i.Tiers is not null)
+            else if (i.Tiers is not null || !i.Mirrors.IsEmpty)
             {
                 w.Struct(i.Schemas, static (_, _) => { });
             }
@@ -90,6 +91,15 @@ public static class ImageCodec
             if (i.Tiers is { } tiers)
             {
                 w.Struct(tiers, TierCodec.Write);
+            }
+            else if (!i.Mirrors.IsEmpty)
+            {
+                w.Struct(i, static (_, _) => { });
+            }
+
+            if (!i.Mirrors.IsEmpty)
+            {
+                w.List([.. i.Mirrors.Values], MirrorCodec.Write);
             }
         });
     }
@@ -151,12 +161,18 @@ public static class ImageCodec
                 AuditHeads = r.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Int32(), new AuditHead(r.Int(), r.Text()))).ToImmutableSortedDictionary(),
             };
             var quotas = image.Quotas.SetItems(r.List(static (ref MetadataReader r) => KeyValuePair.Create(Structures.ReadQuotaEntity(ref r), ReadQuotas(ref r))));
-            return image with
+            image = image with
             {
                 Quotas = quotas,
                 Schemas = r.Struct(static (ref MetadataReader r) => r.AtEnd ? SchemaImage.Empty : SchemaCodec.ReadImage(ref r)),
-                Tiers = r.AtEnd ? null : r.Struct(TierCodec.ReadImage),
+                Tiers = r.Struct(static (ref MetadataReader r) => r.AtEnd ? null : TierCodec.ReadImage(ref r)),
                 ConfigBytes = image.ConfigBytes + quotas.Sum(q => ImageLimits.SizeOf(q.Key, q.Value)),
+            };
+            var mirrors = r.List(MirrorCodec.ReadMirror);
+            return mirrors.IsEmpty ? image : image with
+            {
+                Mirrors = mirrors.ToImmutableSortedDictionary(m => m.Name, m => m, StringComparer.Ordinal),
+                ConfigBytes = image.ConfigBytes + mirrors.Sum(m => m.Bytes),
             };
         });
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
@@ -80,14 +81,23 @@ internal static class Structures
         writer.Bool(topic.IsInternal);
         writer.List(topic.Partitions, Partition);
         writer.Map(topic.Configs);
-        if (!topic.Pointers.IsEmpty)
+        if (!topic.Pointers.IsEmpty || topic.Mirror is not null)
         {
             writer.List(topic.Pointers, TierCodec.Write);
+        }
+
+        if (topic.Mirror is { } mirror)
+        {
+            writer.Struct(mirror, MirrorCodec.Write);
         }
     }
 
     public static TopicImage ReadTopic(ref MetadataReader reader) =>
-        new(reader.Uuid(), reader.Text(), reader.Bool(), reader.List(ReadPartition), reader.Map()) { Pointers = reader.AtEnd ? [] : reader.List(TierCodec.ReadPointer) };
+        new(reader.Uuid(), reader.Text(), reader.Bool(), reader.List(ReadPartition), reader.Map())
+        {
+            Pointers = reader.AtEnd ? [] : reader.List(TierCodec.ReadPointer),
+            Mirror = reader.AtEnd ? null : reader.Struct(MirrorCodec.ReadTopic),
+        };
 
     private static void Partition(MetadataWriter writer, PartitionImage partition)
     {

@@ -25,6 +25,7 @@ internal static class CatalogFormat
     public static bool HasChanged(ClusterImage written, ClusterImage image) =>
         !ReferenceEquals(written.Topics, image.Topics)
         || !ReferenceEquals(written.Configs, image.Configs)
+        || !ReferenceEquals(written.Mirrors, image.Mirrors)
         || !ReferenceEquals(written.Acls, image.Acls)
         || !ReferenceEquals(written.Quotas, image.Quotas)
         || !ReferenceEquals(written.Schemas, image.Schemas);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Metadata.Tiers;
@@ -50,6 +51,14 @@ public sealed class EncodingTests
         }, ImportedId: 9),
         new DeleteSchemas(A, new SchemaBasis("b", 1, 2, 300), [4], IsPermanent: true),
         new SetSchemaSettings(A, new SchemaBasis(null, 1, 2, 300), Some.Configs(("mode", "IMPORT"))),
+        new CreateMirror(A, B, "old", "source", new("kafka:9092", [1], "o.*") { GroupPattern = "g", CopiesAcls = true, CopiesQuotas = true, IsPaused = true, ThrottleBytesPerSecond = 300 }),
+        new UpdateMirror(A, B, 3, new("kafka:9092", [1], "o.*")),
+        new DeleteMirror(A, B),
+        new CreateMirroredTopics(A, B, 300, [new(new NewTopic(B, "orders", IsInternal: false, [[1, 2]], Some.Configs(("retention.ms", "5"))), A)]),
+        new GrowMirroredTopics(A, [new NewPartitions(B, 2, [[1, 300]])]),
+        new PromoteMirroredTopics(A, B, [A], IsWhole: true),
+        new ReportMirroredPartitions(A, [new(new(B, 1), new(2), new() { Stop = new(MirrorStopKind.LogCut, "cut"), Warning = "w", IsPromoted = true })]),
+        new RetryMirroredTopics(A, B, ["orders"]),
         new CommitTier(A, [new(new(B, 1), new(2), 3, new(4)) { Bytes = 5, Manifest = new(new(6, A), 7, new(8), new(9)) }, new(new(B, 2), new(2), 3, new(4))]),
         new ReserveCatalog(A, new(6, B), [new(7, A)]),
         new AnnounceCatalog(A, new(6, B), [new(7, A)]),
@@ -86,6 +95,14 @@ public sealed class EncodingTests
         ["RegisterSchema"] = "0113000000320100112233445566778899aabbccddeeff00640000000600000002620204d80408540000000100112233445566778899aabbccddeeffffeeddccbbaa9988776655443322110000112233445566778899aabbccddeeff0a01070115000000026e026102ffeeddccbbaa99887766554433221100037b7d035b5d12",
         ["DeleteSchemas"] = "0113000000330100112233445566778899aabbccddeeff000d0000000600000002620204d804010801",
         ["SetSchemaSettings"] = "0113000000340100112233445566778899aabbccddeeff001a00000005000000000204d804010c000000056d6f646507494d504f5254",
+        ["CreateMirror"] = "0113000000460100112233445566778899aabbccddeeff0037000000ffeeddccbbaa99887766554433221100046f6c6407736f75726365180000000b6b61666b613a393039320101046f2e2a0267010101d804",
+        ["UpdateMirror"] = "0113000000470100112233445566778899aabbccddeeff002b000000ffeeddccbbaa9988776655443322110006160000000b6b61666b613a393039320101046f2e2a0000000000",
+        ["DeleteMirror"] = "0113000000480100112233445566778899aabbccddeeff0010000000ffeeddccbbaa99887766554433221100",
+        ["CreateMirroredTopics"] = "0113000000490100112233445566778899aabbccddeeff005f000000ffeeddccbbaa99887766554433221100d804014800000034000000ffeeddccbbaa99887766554433221100076f7264657273000103000000020204010f0000000d726574656e74696f6e2e6d73023500112233445566778899aabbccddeeff",
+        ["GrowMirroredTopics"] = "01130000004a0100112233445566778899aabbccddeeff001f000000011a000000ffeeddccbbaa998877665544332211000401040000000202d804",
+        ["PromoteMirroredTopics"] = "01130000004b0100112233445566778899aabbccddeeff0026000000ffeeddccbbaa99887766554433221100011000000000112233445566778899aabbccddeeff01",
+        ["ReportMirroredPartitions"] = "01130000004c0100112233445566778899aabbccddeeff001f000000011a000000ffeeddccbbaa9988776655443322110002040204637574027701",
+        ["RetryMirroredTopics"] = "01130000004d0100112233445566778899aabbccddeeff001c000000ffeeddccbbaa998877665544332211000107000000076f7264657273",
         ["CommitTier"] = "01130000003c0100112233445566778899aabbccddeeff004f000000022d000000ffeeddccbbaa99887766554433221100020406080a140000000c00112233445566778899aabbccddeeff0e101219000000ffeeddccbbaa99887766554433221100040406080100000000",
         ["ReserveCatalog"] = "01130000003d0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
         ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",

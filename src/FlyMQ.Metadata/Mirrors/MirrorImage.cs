@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+
+namespace FlyMQ.Metadata.Mirrors;
+
+/// <summary>A live copy of another cluster's topics.</summary>
+/// <param name="SourceClusterId">As the source's Metadata answers spell it. A source with another id is not read.</param>
+internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId, MirrorSettings Settings)
+{
+    // Every release has to count alike.
+    private const int Overhead = 1000;
+    private const int BytesOfEndedTopic = 150;
+
+    /// <summary>Rises with each update of the settings.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>The mirror was promoted as a whole, and takes no new topics.</summary>
+    public bool IsPromoted { get; init; }
+
+    /// <summary>The topics whose <see cref="TopicImage.Mirror"/> names this mirror.</summary>
+    public ImmutableSortedSet<Guid> TopicIds { get; init; } = [];
+
+    /// <summary>The topics that it has had, by name. It does not create them again.</summary>
+    public ImmutableSortedDictionary<string, MirrorEnd> Ended { get; init; } =
+        ImmutableSortedDictionary.Create<string, MirrorEnd>(StringComparer.Ordinal);
+
+    /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
+    public long Bytes => Overhead + Settings.Bytes + ((long)Ended.Count * BytesOfEndedTopic);
+
+    public MirrorImage Without(TopicImage topic, MirrorEnd end) =>
+        this with
+        {
+            TopicIds = TopicIds.Remove(topic.Id),
+            Ended = Ended.SetItem(topic.Name, end),
+        };
+}
+
+/// <summary>What an operator says of a mirror.</summary>
+/// <param name="SealedConnection">The settings of TLS and SASL, encrypted.</param>
+internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> SealedConnection, string TopicPattern)
+{
+    /// <summary>Null if no group's offsets are copied.</summary>
+    public string? GroupPattern { get; init; }
+
+    public bool CopiesAcls { get; init; }
+
+    public bool CopiesQuotas { get; init; }
+
+    public bool IsPaused { get; init; }
+
+    /// <summary>For the whole cluster; 0 for no limit.</summary>
+    public long ThrottleBytesPerSecond { get; init; }
+
+    public long Bytes =>
+        SealedConnection.Length
+        + (sizeof(char) * ((long)Bootstrap.Length + TopicPattern.Length + (GroupPattern?.Length ?? 0)));
+}
+
+/// <summary>How a topic has left its mirror. The numbers are stored.</summary>
+internal enum MirrorEnd
+{
+    Promoted = 0,
+    Deleted = 1,
+}

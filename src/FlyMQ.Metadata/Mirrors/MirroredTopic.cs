@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace FlyMQ.Metadata.Mirrors;
+
+/// <summary>The mark of a topic that a mirror writes. It goes when all partitions are promoted.</summary>
+/// <param name="Mirror">The mirror's name.</param>
+/// <param name="SourceTopicId"><see cref="Guid.Empty"/> if the source has no topic ids.</param>
+/// <param name="SinceMs">When the topic was created here, in ms since 1970.</param>
+internal sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long SinceMs)
+{
+    /// <summary>Nothing is copied any more, and the leaders abort the open transactions.</summary>
+    public bool IsPromoting { get; init; }
+
+    /// <summary>Only the partitions of which there is something to say.</summary>
+    public ImmutableSortedDictionary<int, MirroredPartition> Partitions { get; init; } =
+        ImmutableSortedDictionary<int, MirroredPartition>.Empty;
+
+    public MirroredPartition this[int partition] => Partitions.GetValueOrDefault(partition, MirroredPartition.Sound);
+}
+
+/// <summary>What has to outlive the leader of a mirrored partition.</summary>
+internal sealed record MirroredPartition
+{
+    public static readonly MirroredPartition Sound = new();
+
+    /// <summary>Why the partition copies no more.</summary>
+    public MirrorStop? Stop { get; init; }
+
+    /// <summary>How the copy may differ from the source, although it goes on.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>Its abort markers are committed, and it takes producers.</summary>
+    public bool IsPromoted { get; init; }
+}
+
+/// <param name="Text">A sentence for the operator, with the offsets.</param>
+internal sealed record MirrorStop(MirrorStopKind Kind, string Text);
+
+/// <summary>The numbers are stored.</summary>
+internal enum MirrorStopKind
+{
+    /// <summary>The source no longer has records that were copied, or has others at their offsets.</summary>
+    LogCut = 1,
+
+    /// <summary>The source's topic has another id.</summary>
+    TopicRecreated = 2,
+
+    /// <summary>The source has deleted records before they were copied.</summary>
+    RecordsDeleted = 3,
+
+    /// <summary>The next records have message format 0 or 1.</summary>
+    OldFormat = 4,
+
+    /// <summary>The next batch is damaged or too large.</summary>
+    BadBatch = 5,
+
+    /// <summary>The source has compacted away the marker of a transaction that is open here.</summary>
+    MarkerLost = 6,
+}
