@@ -458,7 +458,10 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new ListGroupsHandler(_groups))
             .Add(new DeleteGroupsHandler(_groups))
             .Add(Changing(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null }))
-            .Add(Changing(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)))
+            .Add(Changing(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)
+            {
+                TrashClock = parts.Tiering?.TrashMs == 0 ? null : () => Files.Clocks.TimeOfDay.Of(parts.Time).LatestMs,
+            }))
             .Add(Changing(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))
             .Add(new DescribeConfigsHandler(parts.Metadata, parts.Configs, logLevels, parts.Work))
             .Add(Changing(new AlterConfigsHandler(alteration)))

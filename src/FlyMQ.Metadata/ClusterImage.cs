@@ -97,6 +97,10 @@ public sealed record ClusterImage
 
     public PartitionImage? PartitionOrNull(TopicIdPartition partition) => TopicOrNull(partition.TopicId)?.PartitionOrNull(partition.Partition);
 
+    /// <summary>The pointer of a partition whose topic exists, or is in the trash.</summary>
+    internal TierPointer? PointerOrNull(TopicIdPartition partition) =>
+        (TopicOrNull(partition.TopicId) ?? Tiers?.Trash.Find(partition.TopicId)?.Topic)?.PointerOrNull(partition.Partition);
+
     public BrokerImage? BrokerOrNull(int id) => Brokers.GetValueOrDefault(id);
 
     public UserImage? UserOrNull(string name) => Users.GetValueOrDefault(name);

@@ -92,6 +92,13 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     public partial void NoBucket(string topic);
 
     [LoggerMessage(
+        9010,
+        LogLevel.Information,
+        "The deleted topic {Topic} ({TopicId}) has left the trash. The next sweep deletes its records in the bucket."
+    )]
+    public partial void TrashExpired(string topic, string topicId);
+
+    [LoggerMessage(
         EventId = 9000,
         Message = "Tiered storage: {Work} for {Subject} has failed, and is tried again. {Reason}"
     )]

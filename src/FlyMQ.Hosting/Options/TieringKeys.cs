@@ -10,7 +10,8 @@ internal static class TieringKeys
         "Tiered storage, for topics with `remote.storage.enable=true`. It needs a bucket."
     );
 
-    private const long YearMs = 365L * 24 * 3_600_000;
+    private const long HourMs = 3_600_000;
+    private const long YearMs = 365 * 24 * HourMs;
 
     private static readonly TieringOptions Defaults = new();
 
@@ -42,6 +43,13 @@ internal static class TieringKeys
         "The time between two sweeps. A sweep lists the cluster's objects, and deletes those that are no longer needed. Uploads that are under way then begin again."
     );
 
+    public static readonly OptionKey<long> TrashHours = Section.Key(
+        "trash_hours",
+        Long(0, YearMs / HourMs),
+        Defaults.TrashMs / HourMs,
+        "How long a deleted topic's records stay in the bucket, so that it can be restored. With 0 they go with the next sweep, also those of topics that were deleted earlier."
+    );
+
     public static TieringOptions Read(OptionValues values) =>
         new()
         {
@@ -49,5 +57,6 @@ internal static class TieringKeys
             CacheBytes = values.Get(CacheBytes),
             CatalogIntervalMs = values.Get(CatalogIntervalMs),
             SweepIntervalMs = values.Get(SweepIntervalMs),
+            TrashMs = values.Get(TrashHours) * HourMs,
         };
 }

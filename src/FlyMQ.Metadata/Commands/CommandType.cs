@@ -34,6 +34,7 @@ internal enum CommandType
     ReserveCatalog = 61,
     AnnounceCatalog = 62,
     FenceUploads = 63,
+    EmptyTrash = 68,
     CreateMirror = 70,
     UpdateMirror = 71,
     DeleteMirror = 72,

@@ -53,6 +53,11 @@ internal static class TierCodec
         Write(writer, tiers.Catalog ?? default);
         writer.List(tiers.Reserved, Write);
         Write(writer, tiers.Stranger ?? default);
+        writer.List([.. tiers.Trash.Topics], static (w, entry) =>
+        {
+            w.Struct(entry.Topic, Structures.Topic);
+            w.Int(entry.DeletedAtMs);
+        });
     }
 
     public static TierImage ReadImage(ref MetadataReader reader) =>
@@ -62,6 +67,9 @@ internal static class TierCodec
             Catalog = ReadIdOrNull(ref reader),
             Reserved = reader.List(ReadId),
             Stranger = ReadIdOrNull(ref reader),
+            Trash = reader
+                .List(static (ref MetadataReader r) => new TrashedTopic(r.Struct(Structures.ReadTopic), r.Int()))
+                .Aggregate(TopicTrash.Empty, static (trash, entry) => trash.With(entry)),
         };
 
     private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>

@@ -17,6 +17,8 @@ internal sealed record TierImage
     /// <summary>A catalog that another cluster with this id has written. It stops uploads, retention and sweeps.</summary>
     public ObjectId? Stranger { get; init; }
 
+    public TopicTrash Trash { get; init; } = TopicTrash.Empty;
+
     public bool IsStranger(ObjectId catalog) =>
         !(catalog.Version < Catalog?.Version) && catalog != Catalog && !Reserved.Contains(catalog);
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
@@ -7,8 +8,8 @@ using FlyMQ.Tiering.Formats;
 namespace FlyMQ.Tiering.Catalogs;
 
 /// <summary>
-/// The controller's work: writes and announces catalogs, looks for a stranger's, and begins sweeps. One loop calls it
-/// while the node leads the quorum. A deposed controller that goes on does no harm.
+/// The controller's work: writes and announces catalogs, looks for a stranger's, empties the trash, and begins sweeps.
+/// One loop calls it while the node leads the quorum. A deposed controller that goes on does no harm.
 /// </summary>
 internal sealed class CatalogWriter(NodeTiers tiers)
 {
@@ -34,6 +35,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             return;
         }
 
+        await ExpireAsync(image.Tiers).ConfigureAwait(false);
         // Nodes may restart more often than sweeps are due.
         _nextSweepMs ??= nowMs + Math.Min(options.SweepIntervalMs, FirstSweepMs);
         var sweeps = _sweep.IsCompleted && nowMs >= _nextSweepMs;
@@ -77,6 +79,27 @@ internal sealed class CatalogWriter(NodeTiers tiers)
 
     /// <inheritdoc cref="Uploading.TierUpkeep.EndAsync"/>
     public Task EndAsync() => _sweep;
+
+    // The clock only says when an entry goes. The quorum orders that and a restore, and a sweep follows a later catalog.
+    private async Task ExpireAsync(TierImage image)
+    {
+        var (nowMs, trashMs) = (TimeOfDay.Of(_parts.Time).EarliestMs, _parts.Options.TrashMs);
+        TopicImage[] expired =
+        [
+            .. image
+                .Trash.Topics.TakeWhile(entry => trashMs == 0 || entry.DeletedAtMs + trashMs <= nowMs)
+                .Select(entry => entry.Topic),
+        ];
+        if (
+            expired.Length > 0
+            && image.Stranger is null
+            && await TryCommitAsync(new EmptyTrash(_parts.NewId(), [.. expired.Select(topic => topic.Id)]))
+                .ConfigureAwait(false)
+        )
+        {
+            Array.ForEach(expired, topic => _parts.Events.TrashExpired(topic.Name, KafkaUuid.ToText(topic.Id)));
+        }
+    }
 
     /// <returns>The image in the catalog; null unless that was announced.</returns>
     private async Task<ClusterImage?> TryWriteAsync(bool sweeps)

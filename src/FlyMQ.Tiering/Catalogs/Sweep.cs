@@ -90,10 +90,7 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
     /// <returns>Null if the partition's manifest or one of its pages is missing or damaged.</returns>
     private async Task<HashSet<ObjectId>?> TryFindNeededAsync(TopicIdPartition partition)
     {
-        if (
-            catalog.TopicOrNull(partition.TopicId)?.PointerOrNull(partition.Partition)
-            is not { Manifest: { } link } pointer
-        )
+        if (catalog.PointerOrNull(partition) is not { Manifest: { } link } pointer)
         {
             return [];
         }

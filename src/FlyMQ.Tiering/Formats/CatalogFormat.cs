@@ -24,6 +24,7 @@ internal static class CatalogFormat
     /// <summary>Whether a later image differs in something that a catalog is for. Heartbeats and catalogs do not count.</summary>
     public static bool HasChanged(ClusterImage written, ClusterImage image) =>
         !ReferenceEquals(written.Topics, image.Topics)
+        || !ReferenceEquals(written.Tiers?.Trash, image.Tiers?.Trash)
         || !ReferenceEquals(written.Configs, image.Configs)
         || !ReferenceEquals(written.Mirrors, image.Mirrors)
         || !ReferenceEquals(written.Acls, image.Acls)

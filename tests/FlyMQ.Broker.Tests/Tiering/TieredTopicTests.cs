@@ -94,9 +94,15 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
-    public async Task Retention_takes_tiered_records_and_a_deleted_topic_leaves_no_object()
+    public async Task Retention_takes_tiered_records_and_without_a_trash_a_deleted_topic_leaves_no_object()
     {
-        await using var broker = await TieredBroker.StartAsync(options => options with { SweepIntervalMs = 500 });
+        await using var broker = await TieredBroker.StartAsync(options =>
+            options with
+            {
+                SweepIntervalMs = 500,
+                TrashMs = 0,
+            }
+        );
         await using var client = await broker.ConnectAsync();
         var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
         await client.AppendAsync(Topic, Batches.At(1000, 2000));

@@ -68,4 +68,5 @@ internal enum Happening
     ObjectSwept,
     BucketFailure,
     TieringSwitchedOff,
+    TrashExpired,
 }

@@ -85,6 +85,8 @@ internal sealed class HostedPartitions(BrokerProcess process)
         (Version, _topic) = (image.Version, image.TopicOrNull(SimulatedCluster.TopicId));
         if (_topic is null)
         {
+            // A deleted topic's logs stay open for the checks, and upload nothing more.
+            Array.ForEach([.. Open.OfType<Partition>()], partition => process.Tiering?.Tiers.Forget(partition));
             return;
         }
 
@@ -108,10 +110,15 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
     private void Update()
     {
+        if (_topic is null)
+        {
+            return;
+        }
+
         foreach (var index in Enumerable.Range(0, Open.Length).Where(index => !_underWay.Contains(index)))
         {
             var id = SimulatedCluster.IdOf(index);
-            var state = _topic!.Partitions[index];
+            var state = _topic.Partitions[index];
             if (!state.Replicas.Contains(process.Machine))
             {
                 if (Store.Find(id) is { } left)

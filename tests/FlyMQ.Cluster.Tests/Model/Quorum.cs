@@ -21,7 +21,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
 
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
-    /// <summary>The committed state of the run's one topic; null before its creation.</summary>
+    /// <summary>The committed state of the run's one topic; null before its creation, and its last state after its deletion.</summary>
     public TopicImage? Topic { get; private set; }
 
     public Node? Leader { get; private set; }
@@ -113,7 +113,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
         var judged = isUnfenced ? before with { Tiers = before.Tiers! with { Fence = 0 } } : before;
         (Image, var result) = MetadataStateMachine.Apply(judged, CommandCodec.Decode(bytes));
         Image = isUnfenced ? Image with { Tiers = before.Tiers } : Image;
-        Topic = Image.TopicOrNull(SimulatedCluster.TopicId);
+        Topic = Image.TopicOrNull(SimulatedCluster.TopicId) ?? Topic;
         if (Image.Version != before.Version)
         {
             _world.Tell($"Version {Image.Version}: {Describe.Command(command)} {Describe.Topic(Topic)}");

@@ -108,6 +108,7 @@ internal sealed class RandomRun
         {
             tiered.Finish();
             _cluster.Recover();
+            tiered.Delete();
         }
         else if (_cluster.Settings is { StepsAside: true, Fault: PlantedFault.None })
         {

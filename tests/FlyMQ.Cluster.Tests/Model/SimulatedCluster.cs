@@ -141,6 +141,9 @@ internal sealed class SimulatedCluster
         Set(ConfigResource.Topic(TopicName), "remote.storage.enable", isOn ? "true" : "false");
     }
 
+    public void DeleteTopic() =>
+        Quorum.Commit(new DeleteTopics(World.NewId(), [TopicId]) { TrashAtMs = World.StartUnixMs + World.NowMs });
+
     public void OnExit(Node node)
     {
         if (DownMs is { } downMs)

@@ -298,6 +298,30 @@ public sealed class TieringScenarios : Scenario
     }
 
     [Fact]
+    public void A_deleted_topic_keeps_its_objects_through_sweeps_and_loses_them_only_after_a_catalog_without_it()
+    {
+        BeginTiered(options: Quick with { TrashMs = 5000 });
+        Write(A, 10);
+        AwaitTiered(A);
+        Until(() => !Tiers.Garbage.Any());
+        var kept = OfTopic();
+
+        Cluster.DeleteTopic();
+        World.Run(4000);
+        Assert.Equal(kept, OfTopic());
+
+        Bucket.Refuses = (_, verb, _) => verb == "PUT";
+        Until(() => Quorum.Image.Tiers!.Trash.Count == 0);
+        World.Run(3000);
+        Assert.Equal(kept, OfTopic());
+
+        Bucket.Mend();
+        Until(() => OfTopic() is []);
+
+        string[] OfTopic() => [.. Bucket.Objects.Keys.Where(key => Tiers.Keys.OwnerOrNull(key) is not null)];
+    }
+
+    [Fact]
     public void A_search_by_time_before_the_newest_page_takes_a_few_requests()
     {
         BeginTiered(options: Quick with { SweepIntervalMs = long.MaxValue / 2 });

@@ -63,6 +63,7 @@ public sealed class EncodingTests
         new ReserveCatalog(A, new(6, B), [new(7, A)]),
         new AnnounceCatalog(A, new(6, B), [new(7, A)]),
         new FenceUploads(A),
+        new EmptyTrash(A, [B]),
     ];
 
     /// <summary>The bytes that release 0.1 wrote. Logs with them exist, so no entry may change. New entries may be added.</summary>
@@ -107,6 +108,7 @@ public sealed class EncodingTests
         ["ReserveCatalog"] = "01130000003d0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
         ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
         ["FenceUploads"] = "01130000003f0100112233445566778899aabbccddeeff0000000000",
+        ["EmptyTrash"] = "0113000000440100112233445566778899aabbccddeeff00150000000110000000ffeeddccbbaa99887766554433221100",
     };
 
     [Fact]

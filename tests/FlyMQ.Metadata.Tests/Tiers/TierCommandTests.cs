@@ -125,6 +125,63 @@ public sealed class TierCommandTests
         Assert.Same(_image.Schemas, read.Schemas);
     }
 
+    [Fact]
+    public void A_deleted_topic_stays_in_the_trash_and_in_snapshots_until_it_is_given_up()
+    {
+        Commit(UploadTo(10));
+        var (pointer, late) = (Pointer, UploadTo(20));
+
+        Apply(CommandCodec.Decode(CommandCodec.Encode(new DeleteTopics(Guid.NewGuid(), [TopicId]) { TrashAtMs = 77 })));
+
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Commit(late));
+        _image = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
+        var entry = Assert.Single(_image.Tiers!.Trash.Topics);
+        Assert.Equal(("orders", 77), (entry.Topic.Name, entry.DeletedAtMs));
+        Assert.Equal("true", entry.Topic.Configs["remote.storage.enable"]);
+        Assert.Equal(pointer, _image.PointerOrNull(new(TopicId, 0)));
+        Assert.Empty(_image.Topics);
+
+        Apply(new EmptyTrash(Guid.NewGuid(), [Guid.NewGuid(), TopicId]));
+
+        Assert.Null(_image.PointerOrNull(new(TopicId, 0)));
+    }
+
+    [Fact]
+    public void A_full_trash_refuses_a_deletion_and_drops_nothing()
+    {
+        var (second, plain) = (Create("second", isTiered: true), Create("plain", isTiered: false));
+        Assert.Equal(ErrorCode.None, Delete(TopicId));
+
+        Assert.Equal(ErrorCode.PolicyViolation, Delete(second));
+
+        Assert.Equal(ErrorCode.None, Delete(plain));
+        Assert.Equal(["second"], _image.Topics.Keys);
+        Assert.Equal([TopicId], _image.Tiers!.Trash.Topics.Select(entry => entry.Topic.Id));
+        Apply(new EmptyTrash(Guid.NewGuid(), [TopicId]));
+        Assert.Equal(ErrorCode.None, Delete(second));
+
+        ErrorCode Delete(Guid id) =>
+            Apply(
+                new DeleteTopics(Guid.NewGuid(), [id])
+                {
+                    TrashAtMs = 1,
+                    Limits = ImageLimits.Plenty with { ConfigBytes = 1000 },
+                }
+            );
+
+        Guid Create(string name, bool isTiered)
+        {
+            var configs = Some.Configs(("remote.storage.enable", $"{isTiered}"));
+            Apply(
+                new CreateTopics(
+                    Guid.NewGuid(),
+                    [new(Guid.NewGuid(), name, false, [Topic.Partitions[0].Replicas], configs)]
+                )
+            );
+            return _image.Topics[name].Id;
+        }
+    }
+
     private static ObjectId IdAt(long version) => new(version, Guid.NewGuid());
 
     private TierChange UploadTo(long end, long? version = null) =>

@@ -40,6 +40,7 @@ public sealed class OptionReachTests
         To(TieringKeys.CacheBytes, o => o.Tiering.CacheBytes),
         To(TieringKeys.CatalogIntervalMs, o => o.Tiering.CatalogIntervalMs),
         To(TieringKeys.SweepIntervalMs, o => o.Tiering.SweepIntervalMs),
+        To(TieringKeys.TrashHours, o => o.Tiering.TrashMs / 3_600_000),
         To(BucketKeys.Bucket, o => o.Bucket.Name),
         To(BucketKeys.Prefix, o => o.Bucket.Prefix),
         To(BucketKeys.Endpoint, o => o.Bucket.Endpoint?.OriginalString),

@@ -21,6 +21,9 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
 {
     private const short TopicIdsSince = 6, QuotaErrorSince = 5, DisabledSince = 3;
 
+    /// <summary>Gives the time of day in ms. Null if this node has the trash of tiered topics switched off.</summary>
+    public Func<long>? TrashClock { get; init; }
+
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Cluster), (AclOperation.Delete, AclResourceType.Topic), (AclOperation.Describe, AclResourceType.Topic));
 
     public async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest request, RequestContext context)
@@ -103,7 +106,8 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     private async ValueTask DeleteAsync(List<DeletableTopicResult> wanted, AuditOrigin by, CancellationToken cancellation)
     {
         var outcome = await changes.ProposeAsync(
-            new DeleteTopics(newId(), [.. wanted.Select(w => w.TopicId)]), [.. wanted.Select(w => TopicAuditEvents.Deleted(w.Name!, by))], cancellation).ConfigureAwait(false);
+            new DeleteTopics(newId(), [.. wanted.Select(w => w.TopicId)]) { TrashAtMs = TrashClock?.Invoke() },
+            [.. wanted.Select(w => TopicAuditEvents.Deleted(w.Name!, by))], cancellation).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             (wanted[i].ErrorCode, wanted[i].ErrorMessage) = outcome.OutcomeOf(i);

@@ -51,7 +51,16 @@ internal sealed class TierChecks
             image.Tiers?.Stranger is not { } stranger || IsForeign(stranger),
             "The cluster takes its own catalog for a stranger's."
         );
-        if (command is not (CommitTier or AlterConfigs or DeleteTopics))
+        if (before.Tiers?.Trash.Find(SimulatedCluster.TopicId) is { } entry && image.Tiers!.Trash.Count == 0)
+        {
+            _cluster.World.Count(Happening.TrashExpired);
+            Assert.True(
+                World.StartUnixMs + _cluster.World.NowMs >= entry.DeletedAtMs + _cluster.Settings.Tiering!.TrashMs,
+                "The trash is emptied too early."
+            );
+        }
+
+        if (command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash))
         {
             return;
         }
@@ -120,9 +129,9 @@ internal sealed class TierChecks
 
     private HashSet<string> NeededBy(ClusterImage image, string who) =>
         [
-            .. image
-                .TopicOrNull(SimulatedCluster.TopicId)
-                ?.Pointers.SelectMany((pointer, index) => Walk(_cluster.Ledgers[index], pointer, who))
+            .. (
+                image.TopicOrNull(SimulatedCluster.TopicId) ?? image.Tiers?.Trash.Find(SimulatedCluster.TopicId)?.Topic
+            )?.Pointers.SelectMany((pointer, index) => Walk(_cluster.Ledgers[index], pointer, who))
                 ?? [],
         ];
 

@@ -26,6 +26,7 @@ internal sealed class TieredRun(SimulatedCluster cluster)
                 RoundMs = world.Any(60, 200),
                 RetentionIntervalMs = 0,
                 RetryMs = 50,
+                TrashMs = 4000,
                 RangeBytes = world.Any(300, 1000, 4000),
                 BlockBytes = world.Any(1, 400),
                 RangesOfUpload = world.Any(1, 4, 32),
@@ -74,6 +75,18 @@ internal sealed class TieredRun(SimulatedCluster cluster)
                 "The leader does not give all records"
             );
         }
+    }
+
+    /// <summary>Deletes the topic while the bucket fails and controllers change. Its objects stay for the time of the trash.</summary>
+    public void Delete()
+    {
+        _checks.Bucket.FailedShare = _world.Any(0, 0.05);
+        cluster.DeleteTopic();
+        _world.After(_world.Random.Next(6000), cluster.Quorum.Depose);
+        Await(
+            () => _checks.Bucket.Objects.Keys.All(key => _checks.Keys.CatalogOrNull(key) is not null),
+            "The deleted topic's objects stay"
+        );
     }
 
     private bool IsUploaded(Ledger ledger) =>
