@@ -14,12 +14,12 @@ internal sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, 
     /// <summary>Null if only the start or the bytes change.</summary>
     public ManifestLink? Manifest { get; init; }
 
-    /// <summary>With a manifest, the bytes of the new ranges. Else the pointer's bytes, or −1 if they are not known.</summary>
+    /// <summary>With a manifest, the bytes that it adds, or takes away. Else the pointer's bytes, or −1 if they are not known.</summary>
     public long Bytes { get; init; } = -1;
 }
 
 /// <summary>
-/// Leaders commit uploads and raise start offsets. Each change is judged for itself. It needs
+/// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself. It needs
 /// <see cref="MetadataVersions.Tiering"/>.
 /// </summary>
 internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) : MetadataCommand(Id)
@@ -95,9 +95,19 @@ internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) :
             // A sweep may have deleted the upload's objects.
             var manifest when manifest.Id.Version < tiers.Fence => ErrorCode.InvalidUpdateVersion,
             _ when tiers.Stranger is not null => ErrorCode.InconsistentClusterId,
-            var manifest when manifest.End <= pointer.End => ErrorCode.InvalidRequest,
+            var manifest when !Advances(manifest, pointer) => ErrorCode.InvalidRequest,
             _ => ErrorCode.None,
         };
+
+    // An upload raises the end, and the cleaner keeps it.
+    private static bool Advances(ManifestLink next, TierPointer pointer) =>
+        next.CleanedBelow >= pointer.CleanedBelow
+        && next.CleanedBelow <= next.End
+        && (
+            next.Rewrites == pointer.Rewrites
+                ? next.End > pointer.End
+                : next.Rewrites == pointer.Rewrites + 1 && next.End == pointer.End
+        );
 
     private static TierPointer Changed(TierPointer pointer, TierChange change, long version)
     {
@@ -106,7 +116,7 @@ internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) :
         if (change.Manifest is { } manifest)
         {
             // A deletion may have overtaken the upload.
-            bytes = pointer.Start < manifest.End ? bytes + change.Bytes : 0;
+            bytes = pointer.Start < manifest.End ? Math.Max(0, bytes + change.Bytes) : 0;
             return pointer with { Manifest = manifest, Revision = version, Bytes = bytes };
         }
 

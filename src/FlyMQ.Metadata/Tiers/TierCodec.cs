@@ -21,13 +21,21 @@ internal static class TierCodec
                 w.Int(manifest.Bytes);
                 w.Int(manifest.End.Value);
                 w.Int(manifest.EndEpoch.Value);
+                w.Int(manifest.CleanedBelow.Value);
+                w.Int(manifest.Rewrites);
             }
         });
 
     public static ManifestLink? ReadManifestOrNull(ref MetadataReader reader) =>
         reader.Struct(
             static (ref MetadataReader r) =>
-                r.AtEnd ? null : new ManifestLink(ReadId(ref r), r.Int32(), new(r.Int()), new(r.Int32()))
+                r.AtEnd
+                    ? null
+                    : new ManifestLink(ReadId(ref r), r.Int32(), new(r.Int()), new(r.Int32()))
+                    {
+                        CleanedBelow = new(r.Int()),
+                        Rewrites = r.Int(),
+                    }
         );
 
     public static void Write(MetadataWriter writer, TierPointer pointer)

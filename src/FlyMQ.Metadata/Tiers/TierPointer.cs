@@ -10,7 +10,14 @@ internal readonly record struct ObjectId(long Version, Guid Random);
 /// <param name="End">The offset after its last range.</param>
 /// <param name="EndEpoch">The leader epoch of that range's last record.</param>
 /// <param name="Bytes">The size of the manifest itself.</param>
-internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch);
+internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch)
+{
+    /// <summary>The cleaned offset. Below it no key has two records and no record is aborted. It never falls.</summary>
+    public Offset CleanedBelow { get; init; }
+
+    /// <summary>Counts the commits of the cleaner. Manifests with the same count differ only at their ends.</summary>
+    public long Rewrites { get; init; }
+}
 
 /// <summary>What the bucket has of one partition: all records from <see cref="Start"/> to <see cref="End"/>.</summary>
 /// <param name="Since">The image version at which tiering was switched on for the partition.</param>
@@ -28,6 +35,12 @@ internal sealed record TierPointer(long Since, long Revision)
 
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
+
+    /// <inheritdoc cref="ManifestLink.CleanedBelow"/>
+    public Offset CleanedBelow => Manifest?.CleanedBelow ?? Offset.Zero;
+
+    /// <inheritdoc cref="ManifestLink.Rewrites"/>
+    public long Rewrites => Manifest?.Rewrites ?? 0;
 
     public bool HasRecords => Start < End;
 }

@@ -3,11 +3,12 @@ using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Tiering.Formats;
 
 /// <summary>A range of offsets in the bucket, or a page that lists several. Times are ms since 1970.</summary>
-/// <param name="End">The offset after its last record, and the base of the next entry.</param>
+/// <param name="End">The base of the next entry. Compaction may have removed the records before it.</param>
 /// <param name="Bytes">Of its batches.</param>
 /// <param name="ListBytes">The size of a range's index, or of the page.</param>
 /// <param name="FirstTimestampMs">Of its first record; −1 if that has none.</param>
@@ -24,6 +25,12 @@ internal sealed record ManifestEntry(
     long RetainedFromMs
 )
 {
+    /// <summary>Its records, without markers.</summary>
+    public long Records { get; init; } = End - Base;
+
+    /// <summary>What the tombstones and markers in its cleaned part wait for.</summary>
+    public PendingRemovals Removals { get; init; } = PendingRemovals.None;
+
     public static ManifestEntry OfPage(ObjectId id, ImmutableArray<ManifestEntry> ranges, int pageBytes) =>
         new(
             IsPage: true,
@@ -35,7 +42,11 @@ internal sealed record ManifestEntry(
             ranges[0].FirstTimestampMs,
             ranges.Max(range => range.MaxTimestampMs),
             ranges.Max(range => range.RetainedFromMs)
-        );
+        )
+        {
+            Records = ranges.Sum(range => range.Records),
+            Removals = ranges.Aggregate(PendingRemovals.None, (all, range) => all.And(range.Removals)),
+        };
 
     public static void WriteAll(MetadataWriter writer, ImmutableArray<ManifestEntry> entries) =>
         writer.List(entries, static (w, entry) =>
@@ -49,6 +60,10 @@ internal sealed record ManifestEntry(
             w.Int(entry.FirstTimestampMs);
             w.Int(entry.MaxTimestampMs);
             w.Int(entry.RetainedFromMs);
+            w.Int(entry.Records);
+            // Most entries wait for nothing, and take two bytes for that.
+            w.Int(long.MaxValue - entry.Removals.AtMs);
+            w.Int(long.MaxValue - entry.Removals.OnceClean.Value);
         });
 
     public static ImmutableArray<ManifestEntry> ReadAll(ref MetadataReader reader) =>
@@ -65,6 +80,10 @@ internal sealed record ManifestEntry(
                     r.Int(),
                     r.Int()
                 )
+                {
+                    Records = r.Int(),
+                    Removals = new(long.MaxValue - r.Int(), new(long.MaxValue - r.Int())),
+                }
         );
 }
 

@@ -8,7 +8,11 @@ namespace FlyMQ.Tiering.Formats;
 /// <summary>Whole batches in a range's data.</summary>
 /// <param name="End">The offset after its last record.</param>
 /// <param name="Crc">The CRC-32C of its bytes. A batch's own leaves out its offset, its length and its epoch.</param>
-internal readonly record struct Block(Offset End, int Position, int Bytes, long MaxTimestampMs, uint Crc);
+internal readonly record struct Block(Offset End, int Position, int Bytes, long MaxTimestampMs, uint Crc)
+{
+    /// <summary>The offsets at its end for which compaction has left at most headers.</summary>
+    public long EmptyOffsets { get; init; }
+}
 
 /// <summary>Divides a range's data into blocks.</summary>
 /// <param name="Aborted">Every aborted transaction that overlaps the range.</param>
@@ -29,6 +33,7 @@ internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<A
             w.Int(block.Bytes);
             w.Int(block.MaxTimestampMs);
             w.UInt(block.Crc);
+            w.Int(block.EmptyOffsets);
         });
         writer.List(index.Aborted, static (w, aborted) =>
         {
@@ -42,7 +47,8 @@ internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<A
     public static RangeIndex Read(ref MetadataReader reader) =>
         new(
             reader.List(
-                static (ref MetadataReader r) => new Block(new(r.Int()), r.Int32(), r.Int32(), r.Int(), (uint)r.UInt())
+                static (ref MetadataReader r) =>
+                    new Block(new(r.Int()), r.Int32(), r.Int32(), r.Int(), (uint)r.UInt()) { EmptyOffsets = r.Int() }
             ),
             reader.List(
                 static (ref MetadataReader r) =>

@@ -48,6 +48,28 @@ public sealed class TierCommandTests
     }
 
     [Fact]
+    public void The_cleaner_keeps_the_end_and_the_cleaned_offset_never_falls()
+    {
+        Commit(UploadTo(10));
+
+        Assert.Equal(ErrorCode.InvalidRequest, Commit(Cleaned(end: 10, below: 11, rewrites: 1)));
+        Assert.Equal(ErrorCode.InvalidRequest, Commit(Cleaned(end: 9, below: 6, rewrites: 1)));
+        Assert.Equal(ErrorCode.None, Commit(Cleaned(end: 10, below: 6, rewrites: 1) with { Bytes = -30 }));
+        Assert.Equal(ErrorCode.InvalidRequest, Commit(Cleaned(end: 10, below: 5, rewrites: 2)));
+        Assert.Equal(ErrorCode.InvalidRequest, Commit(UploadTo(20)));
+
+        _image = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
+        Assert.Equal((10, 6, 1), (Pointer.End.Value, Pointer.CleanedBelow.Value, Pointer.Rewrites));
+        Assert.Equal(70, Pointer.Bytes);
+
+        TierChange Cleaned(int end, int below, int rewrites) =>
+            UploadTo(end) with
+            {
+                Manifest = UploadTo(end).Manifest! with { CleanedBelow = new(below), Rewrites = rewrites },
+            };
+    }
+
+    [Fact]
     public void The_start_never_falls_and_ends_no_upload()
     {
         var upload = UploadTo(10);
