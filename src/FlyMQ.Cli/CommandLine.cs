@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using FlyMQ.Cli.Audit;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
+using FlyMQ.Cli.Mirrors;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
 using FlyMQ.Cli.Schemas;
@@ -55,6 +56,7 @@ internal static class CommandLine
             AclCommands.Create(),
             QuotaCommands.Create(),
             ClusterCommands.Create(),
+            MirrorCommands.Create(),
             TransactionCommands.Create(),
             ClusterCommands.Health(),
             TopCommand.Create(),

@@ -236,6 +236,31 @@ public sealed class OtherAnswersTests
         Assert.Contains(Convert.ToBase64String("admin:any\n"u8), requests[1], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_promotion_is_repeated_through_a_restart_and_keeps_its_first_warnings()
+    {
+        static (int, string) Answer(bool isDone, MirrorFinding[] waitingFor, MirrorFinding[] warnings) =>
+            (
+                200,
+                JsonSerializer.Serialize(
+                    new(false, isDone, ["orders"], waitingFor, warnings),
+                    AdminBodies.Default.MirrorPromotion
+                )
+            );
+        var (run, requests) = await PlayAsync(
+            "mirror promote old --topic orders",
+            (200, """{"items": [], "next": null, "total": 0, "missing_nodes": []}"""),
+            Answer(false, [new("moves", "It \e[2Jmoves.", "orders")], [new("open", "A transaction\nwas open.")]),
+            (503, """{"title": "", "status": 503, "detail": "No controller."}"""),
+            Answer(true, [], [])
+        );
+        Assert.Equal(["Promoted 1 topic: orders", "Warnings", @"- A transaction\nwas open."], run.Succeeded().Lines);
+        Assert.Contains(@"Waiting: orders: It \u001B[2Jmoves.", run.Error, StringComparison.Ordinal);
+        Assert.All(requests[1..], request =>
+            Assert.Contains("""["orders"],"force":false""", request, StringComparison.Ordinal)
+        );
+    }
+
     private static Task<(CliRun Run, List<string> Requests)> PlayAsync(
         string line,
         params (int Status, string Body)[] answers

@@ -1,10 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Client.Admin;
-using FlyMQ.Metadata.Configs;
 
 namespace FlyMQ.Cli.Commands;
 
@@ -84,7 +82,7 @@ internal static class MoveCommands
                     {
                         (true, not null) => throw new IOException("Give either --cancel or --throttle."),
                         (true, null) => run.DeleteAsync(MovesPath, "Cancel the moves"),
-                        (false, not null) => ThrottleAsync(run, new ThrottleMoves(RateOf(run))),
+                        (false, not null) => ThrottleAsync(run, new ThrottleMoves(Rates.Of(run, Throttle))),
                         (false, null) => ListAsync(run),
                     }
                 );
@@ -124,7 +122,7 @@ internal static class MoveCommands
     /// <returns>True if it has seen the moves complete.</returns>
     private static async Task<bool> MoveAsync(Invocation run, ApiPath planPath, bool isDrain = false)
     {
-        var rate = RateOf(run);
+        var rate = Rates.Of(run, Throttle);
         var plan = await run.Api.GetAsync<MovePlan>(planPath);
         var start = new StartMoves(plan.Moves, rate) { Cordon = plan.Cordon };
         run.Show(MoveAnswers.Of(plan));
@@ -205,21 +203,5 @@ internal static class MoveCommands
             polling.Tell(GoOn);
             throw;
         }
-    }
-
-    private static long? RateOf(Invocation run)
-    {
-        if (run.Get(Throttle) is not ({ } text and not "none"))
-        {
-            return null;
-        }
-
-        var size = text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text;
-        var bytes = long.TryParse(size, CultureInfo.InvariantCulture, out var plain) ? plain : Quantities.Bytes(size);
-        return bytes is >= 1024 and <= long.MaxValue
-            ? (long)bytes
-            : throw new IOException(
-                $"--throttle does not accept {text}. Accepted: none, or 1KiB or more, in {Quantities.SizeUnits}."
-            );
     }
 }

@@ -16,7 +16,8 @@ internal sealed class Polling(Invocation run) : IDisposable
     private string? _told;
 
     /// <param name="ask">A request that may be repeated.</param>
-    public async Task<T> AskAsync<T>(Func<Task<T>> ask)
+    /// <param name="mayRepeat">Null to repeat it without end.</param>
+    public async Task<T> AskAsync<T>(Func<Task<T>> ask, Func<bool>? mayRepeat = null)
     {
         while (true)
         {
@@ -24,7 +25,7 @@ internal sealed class Polling(Invocation run) : IDisposable
             {
                 return await ask();
             }
-            catch (ApiException error) when (error.IsTransient)
+            catch (ApiException error) when (error.IsTransient && mayRepeat?.Invoke() != false)
             {
                 Tell($"Trying again. {error.Message}");
                 await PauseAsync();

@@ -180,6 +180,7 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
             (404, _) when path.Text.StartsWith("subjects/", StringComparison.Ordinal) =>
                 " See: flymq-cli schemas list --deleted",
             (404, _) when path.Text.StartsWith("users/", StringComparison.Ordinal) => " See: flymq-cli users list",
+            (404, _) when path.Text.StartsWith("mirrors/", StringComparison.Ordinal) => " See: flymq-cli mirror list",
             _ => "",
         };
         return new ApiException(problem.Detail + advice, problem.Status, problem.Error);

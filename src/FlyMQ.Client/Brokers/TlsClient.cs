@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>The client's side of TLS. It checks the broker's chain and name. Like Kafka's clients, it checks no revocation.</summary>
-/// <param name="authorities">The roots to trust. If it is empty, those of the machine are trusted.</param>
+/// <param name="authorities">The certificates to trust. If it is empty, the roots of the machine are trusted.</param>
 /// <param name="own">The certificate to show, if any.</param>
 internal sealed class TlsClient(X509Certificate2Collection authorities, SslStreamCertificateContext? own)
 {
@@ -45,7 +45,7 @@ internal sealed class TlsClient(X509Certificate2Collection authorities, SslStrea
     }
 
     private string? DistrustOf(SslPolicyErrors errors, X509Chain? chain, BrokerAddress address) =>
-        errors switch
+        (HasTrustedLink(chain) ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors : errors) switch
         {
             SslPolicyErrors.None => null,
             SslPolicyErrors.RemoteCertificateNameMismatch => ChecksHostName
@@ -53,6 +53,14 @@ internal sealed class TlsClient(X509Certificate2Collection authorities, SslStrea
                 : null,
             _ => $"is not trusted: {string.Join(", ", chain?.ChainStatus.Select(status => status.Status) ?? [])}",
         };
+
+    /// <summary>A Java trust store may have an intermediate authority, or the broker's own certificate, without its root.</summary>
+    private bool HasTrustedLink(X509Chain? chain) =>
+        chain is { ChainStatus: [_, ..] faults }
+        && faults.All(fault => fault.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot)
+        && chain.ChainElements.Any(link =>
+            authorities.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(link.Certificate.RawDataMemory.Span))
+        );
 
     private X509ChainPolicy Policy()
     {
