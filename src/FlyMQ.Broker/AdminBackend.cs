@@ -7,9 +7,11 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
@@ -43,6 +45,10 @@ internal sealed class AdminBackend(
     public BrokerParts Parts => parts;
 
     public HeavyWork Heavy => heavy;
+
+    public required ILocalPartitions Local { get; init; }
+
+    public required MirroredGroups MirroredGroups { get; init; }
 
     public IEnumerable<ClientInfo> Clients => listeners.Clients;
 

@@ -18,6 +18,7 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Probing;
@@ -159,6 +160,8 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     internal ShareServices Sharing => _sharing;
 
+    internal MirrorChecks MirrorChecks { get; } = new();
+
     /// <summary>Null until the cluster tiers a topic.</summary>
     internal TierServices? Tiering => _tiering;
 
@@ -233,7 +236,12 @@ public sealed class KafkaBroker : IAsyncDisposable
     internal AdminBackend NewAdminBackend()
     {
         var lags = new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, _parts.Time, new LagEvents(_parts.Loggers.CreateLogger("FlyMQ.Lag")), max: _parts.Work.LagPositions / 2);
-        return new(this, _parts, _listeners, _accessControl, _heavy, _groups, lags, new GroupReadings(_partitions, _readers.Owners, _arrivals, lags, _parts.Time));
+        var proposals = new TopicProposals(_parts.Metadata, new AuditedChanges(_parts.Metadata, _parts.Audit), _local, Guid.NewGuid);
+        var creation = new TopicCreation(_parts.Metadata, proposals, _parts.Topics, _parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
+        return new(this, _parts, _listeners, _accessControl, _heavy, _groups, lags, new GroupReadings(_partitions, _readers.Owners, _arrivals, lags, _parts.Time))
+        {
+            Local = _local, MirroredGroups = new MirroredGroups(_groups, creation, _parts.Metadata),
+        };
     }
 
     /// <summary>Adds TLS to the listener of the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>

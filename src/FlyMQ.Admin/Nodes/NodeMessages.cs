@@ -1,8 +1,10 @@
 using System.Text.Json.Serialization;
 using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Coordination.Offsets;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -25,6 +27,10 @@ internal enum ReportKind
     QueuePlaces = 23,
     LedQueue = 24,
     StoredQueue = 25,
+    Mirror = 30,
+
+    /// <summary>Commits a source's offsets, and reports what has become of them.</summary>
+    MirroredOffsets = 31,
 }
 
 /// <summary>Asks a node for figures that no Kafka request has. The asking node has checked its user's rights.</summary>
@@ -34,7 +40,9 @@ internal sealed record ReportRequest(
     ReportKind Kind,
     IReadOnlyList<string>? Topics = null,
     string? Group = null,
-    QueueQuestion? Queue = null
+    QueueQuestion? Queue = null,
+    string? Mirror = null,
+    IReadOnlyList<MirroredGroup>? Offsets = null
 );
 
 /// <summary>A node's answer. Only the field that was asked for is set.</summary>
@@ -51,7 +59,9 @@ internal sealed record NodeReport(
     GroupActivity? Activity = null,
     GroupReading? Reading = null,
     IReadOnlyList<QueuePlace>? Places = null,
-    QueueReport? Queue = null
+    QueueReport? Queue = null,
+    MirrorNodeReport? Mirror = null,
+    IReadOnlyList<MirroredCommit>? Commits = null
 );
 
 /// <param name="MinFreeBytes">With less free disk space the node refuses records.</param>

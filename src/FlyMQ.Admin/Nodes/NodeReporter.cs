@@ -44,6 +44,11 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Node,
                 Queue: await backend.StoredQueueAsync(request.Group!, request.Queue!, aborted)
             ),
+            ReportKind.Mirror => new(Node, Mirror: MirrorReports.Of(backend, request.Mirror!, request.Topics)),
+            ReportKind.MirroredOffsets => new(
+                Node,
+                Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)
+            ),
             _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
         };
 

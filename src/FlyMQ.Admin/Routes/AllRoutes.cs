@@ -25,6 +25,7 @@ internal static class AllRoutes
         SchemaSettingRoutes.Map(Area("Schemas"));
         GroupRoutes.Map(Area("Groups"));
         QueueRoutes.Map(Area("Groups"));
+        MirrorRoutes.Map(Area("Mirrors"));
         TransactionRoutes.Map(Area("Transactions"));
         UserRoutes.Map(Area("Users"));
         AclRoutes.Map(Area("Access rules"));

@@ -53,6 +53,7 @@ internal sealed record CreateMirror(
 /// <param name="Source">Replaces the addresses and the credentials together, so stored ones never go to a new address.</param>
 /// <param name="Topics">Topics that are mirrored already go on, even if they do not match any more.</param>
 /// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
+/// <param name="Retry">Topics whose stopped partitions try again. One that was deleted here is copied anew.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeMirror(
     MirrorSource? Source = null,
@@ -61,7 +62,8 @@ internal sealed record ChangeMirror(
     bool? Acls = null,
     bool? Quotas = null,
     long? ThrottleBytesPerSecond = null,
-    bool? Paused = null
+    bool? Paused = null,
+    IReadOnlyList<string>? Retry = null
 );
 
 /// <summary>What a new mirror copies.</summary>
@@ -103,7 +105,7 @@ internal sealed record MirrorFinding(string Reason, string Summary, string? Topi
 
 /// <summary>A mirror's settings, without secrets, and its sums.</summary>
 /// <param name="State">
-/// <c>copying</c>, <c>paused</c>, <c>failing</c> if it has problems, or <c>promoted</c> if it has had topics and has none left.
+/// <c>copying</c>, <c>paused</c>, <c>failing</c> if it has problems, or <c>promoted</c> once it is promoted as a whole.
 /// </param>
 /// <param name="Security">For example <c>TLS, SCRAM-SHA-512 as anna</c>.</param>
 /// <param name="MirroredTopics">Those that are not promoted yet.</param>
@@ -130,7 +132,7 @@ internal sealed record MirrorInfo(
 /// <param name="Groups">The groups whose offsets follow.</param>
 /// <param name="Problems">What is in the way.</param>
 /// <param name="Notes">What is left out on purpose, such as a key that FlyMQ lacks.</param>
-/// <param name="CheckedSecondsAgo">When topics and groups were last compared with the source's. Null if not yet.</param>
+/// <param name="CheckedSecondsAgo">When the groups' offsets were last copied. Null if this controller has not done that yet.</param>
 internal sealed record MirrorStatus(
     MirrorInfo Mirror,
     IReadOnlyList<MirroredTopicInfo> Topics,

@@ -12,8 +12,6 @@ namespace FlyMQ.Client.Brokers;
 /// </summary>
 internal sealed class BrokerConnection : IDisposable
 {
-    private const int MaxAnswerBytes = 256 << 20;
-
     /// <summary>The first version that names the client's software (KIP-511).</summary>
     private const short GreetingVersion = 3;
 
@@ -30,7 +28,7 @@ internal sealed class BrokerConnection : IDisposable
     private BrokerConnection(Stream stream, BrokerAddress address, ConnectionSettings settings)
     {
         (_stream, Address, _settings) = (stream, address, settings);
-        _kafka = new KafkaConnection(stream, settings.ClientId, MaxAnswerBytes);
+        _kafka = new KafkaConnection(stream, settings.ClientId, settings.MaxAnswerBytes);
     }
 
     public BrokerAddress Address { get; }

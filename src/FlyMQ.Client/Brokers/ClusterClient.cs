@@ -24,14 +24,25 @@ internal sealed class ClusterClient(BrokerAddress[] bootstrap, ConnectionSetting
         bool elsewhere,
         CancellationToken cancellation
     ) =>
+        MetadataAsync(
+            new MetadataRequest
+            {
+                Topics = [.. topics.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
+                AllowAutoTopicCreation = false,
+            },
+            elsewhere,
+            cancellation
+        );
+
+    /// <inheritdoc cref="MetadataAsync(IEnumerable{string}, bool, CancellationToken)"/>
+    public Task<MetadataResponse> MetadataAsync(
+        MetadataRequest request,
+        bool elsewhere,
+        CancellationToken cancellation
+    ) =>
         AskAnyAsync(
             async connection =>
             {
-                var request = new MetadataRequest
-                {
-                    Topics = [.. topics.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
-                    AllowAutoTopicCreation = false,
-                };
                 var answer = await connection.AskAsync(request, cancellation).ConfigureAwait(false);
                 RefusedException.ThrowIfError(answer.ErrorCode, $"get metadata from {connection.Address}");
                 _addresses = [.. answer.Brokers.Select(b => new BrokerAddress(b.Host, b.Port)).Union(bootstrap)];

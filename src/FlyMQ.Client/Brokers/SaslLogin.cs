@@ -34,7 +34,8 @@ internal sealed class SaslLogin(string mechanism, string user, string password)
 
         var hash = mechanism == ScramSha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
         var scram = new ScramConversation(hash, user, password, RandomNumberGenerator.GetHexString(48));
-        var (challenge, _) = await SendAsync(scram.First).ConfigureAwait(false);
+        // The answer may arrive on a thread that polls sockets, and the broker chooses how long the proof takes.
+        var (challenge, _) = await SendAsync(scram.First).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (proof, lifetimeMs) = await SendAsync(scram.Answer(challenge)).ConfigureAwait(false);
         scram.Verify(proof);
         return lifetimeMs;

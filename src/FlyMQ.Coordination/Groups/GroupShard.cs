@@ -229,6 +229,8 @@ public sealed partial class GroupShard : ICoordinatorShard
     /// <summary>The number of offsets and members that a group has: a decision about all of them takes that long.</summary>
     public int SizeOf(string groupId) => _offsets.Of(groupId).Count + (_groups.GetValueOrDefault(groupId)?.MemberCount ?? 0) + (Shares.Find(groupId)?.Positions.Partitions.Count ?? 0);
 
+    internal bool HasMembers(string groupId) => _groups.GetValueOrDefault(groupId) is { IsEmpty: false };
+
     public bool HasMember(string entry, string member) => _groups.GetValueOrDefault(entry)?.HasMember(member) == true;
 
     /// <summary>The error for a member of a consumer group that may not fetch its offsets now.</summary>

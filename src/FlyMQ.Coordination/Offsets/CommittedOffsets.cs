@@ -112,7 +112,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
 
             var value = new ReceivedOffset(sender.ConnectionId, sender.HasGone ? sender.BusySince : context.Timestamp)
             {
-                Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, TopicId = offset.TopicId,
+                Offset = offset.Offset, LeaderEpoch = offset.LeaderEpoch, Metadata = offset.Metadata, TopicId = offset.TopicId, IsMirrored = offset.IsMirrored,
                 CommitTimestamp = TimeOfCommit(group, offset, producer is null ? null : before, context.UnixMs),
                 ExpiresAtMs = offset.RetentionMs < 0 ? -1 : context.UnixMs + Math.Min(offset.RetentionMs, long.MaxValue - context.UnixMs),
             };

@@ -8,4 +8,8 @@ namespace FlyMQ.Coordination.Offsets;
 /// <param name="Metadata">Anything the client wants to find again.</param>
 /// <param name="TopicId">Tells the topic from a later one of the same name.</param>
 /// <param name="RetentionMs">How long to keep the offset, if an old client says so; else −1.</param>
-public readonly record struct OffsetToCommit(string Topic, int Partition, long Offset, int LeaderEpoch, string Metadata, Guid TopicId, long RetentionMs = -1);
+public readonly record struct OffsetToCommit(string Topic, int Partition, long Offset, int LeaderEpoch, string Metadata, Guid TopicId, long RetentionMs = -1)
+{
+    /// <summary>It comes from a mirror's source.</summary>
+    internal bool IsMirrored { get; init; }
+}

@@ -3,6 +3,7 @@ using System.Net;
 using FlyMQ.Admin.Api;
 using FlyMQ.Admin.Balancing;
 using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Mirrors;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Registry;
 using FlyMQ.Admin.Routes;
@@ -76,6 +77,7 @@ internal sealed class BrokerHost : IRunningBroker
     private AdminListener? _admin;
     private AdminListener? _registry;
     private AdminCluster? _adminCluster;
+    private MirrorController? _mirrors;
     private AdminRouter? _adminRouter;
 
     private BrokerHost(Action<string> failed, IFiles files, Embedding? embedding) => (_failed, _files, _embedding) = (failed, files, embedding);
@@ -168,6 +170,7 @@ internal sealed class BrokerHost : IRunningBroker
     {
         try
         {
+            await EndAsync(_mirrors);
             await _broker.StopAsync(cancellation);
         }
         finally
@@ -188,6 +191,7 @@ internal sealed class BrokerHost : IRunningBroker
         // These first, for they look at all the others.
         await Task.WhenAll(EndAsync(_admin), EndAsync(_registry));
         _adminRouter?.Dispose();
+        await EndAsync(_mirrors);
         await EndAsync(_adminCluster);
         if (_metrics is not null)
         {
@@ -309,6 +313,7 @@ internal sealed class BrokerHost : IRunningBroker
         _admin = AdminOf(options, watch, options.Schemas.Enabled ? registry : null, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
         await _broker.StartAsync(cancellation);
+        _mirrors = _adminCluster is null ? null : new MirrorController(_adminCluster);
         _admin?.Open();
         _registry?.Open();
 
@@ -354,9 +359,9 @@ internal sealed class BrokerHost : IRunningBroker
             new AuditExportEndpoint(_files, folder, readers) { Cluster = cluster, Time = time },
             new AuditHeadEndpoint(_audit, cluster is null ? null : _nodeId),
         ];
-        // A node of a cluster answers the admin APIs of the others, even without one of its own.
+        // A node of a cluster answers the admin APIs of the others, even without one of its own. Mirrors go on without one, too.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
-        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs } : null;
+        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs } : null;
         var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, registry, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;

@@ -98,6 +98,7 @@ public static class CommandCodec
             (CommandType.GrowMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => GrowMirroredTopics.Read(head.Id, ref r)),
             (CommandType.PromoteMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => PromoteMirroredTopics.Read(head.Id, ref r)),
             (CommandType.ReportMirroredPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportMirroredPartitions.Read(head.Id, ref r)),
+            (CommandType.CopyMirroredAcls, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredAcls.Read(head.Id, ref r)),
             (CommandType.RetryMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RetryMirroredTopics.Read(head.Id, ref r)),
             (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),
             (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),

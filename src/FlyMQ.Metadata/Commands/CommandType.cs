@@ -43,4 +43,5 @@ internal enum CommandType
     PromoteMirroredTopics = 75,
     ReportMirroredPartitions = 76,
     RetryMirroredTopics = 77,
+    CopyMirroredAcls = 79,
 }

@@ -42,6 +42,10 @@ internal static class MirrorCodec
             w.Text(ended.Key);
             w.Int((int)ended.Value);
         });
+        if (!mirror.Acls.IsEmpty)
+        {
+            writer.List(mirror.Acls, Structures.Acl);
+        }
     }
 
     public static MirrorImage ReadMirror(ref MetadataReader reader) =>
@@ -53,6 +57,7 @@ internal static class MirrorCodec
             Ended = reader
                 .List(static (ref MetadataReader r) => KeyValuePair.Create(r.Text(), (MirrorEnd)r.Int32()))
                 .ToImmutableSortedDictionary(StringComparer.Ordinal),
+            Acls = [.. reader.List(Structures.ReadAcl)],
         };
 
     public static void Write(MetadataWriter writer, MirroredTopic topic)

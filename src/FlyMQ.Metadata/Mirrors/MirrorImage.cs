@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Acls;
 
 namespace FlyMQ.Metadata.Mirrors;
 
@@ -22,6 +23,9 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     /// <summary>The topics that it has had, by name. It does not create them again.</summary>
     public ImmutableSortedDictionary<string, MirrorEnd> Ended { get; init; } =
         ImmutableSortedDictionary.Create<string, MirrorEnd>(StringComparer.Ordinal);
+
+    /// <summary>The access rules that it has created. Only these go when the source no longer has them.</summary>
+    public ImmutableSortedSet<AclRule> Acls { get; init; } = [];
 
     /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
     public long Bytes => Overhead + Settings.Bytes + ((long)Ended.Count * BytesOfEndedTopic);

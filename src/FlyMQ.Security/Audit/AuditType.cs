@@ -30,6 +30,9 @@ public sealed class AuditType
     /// <summary>Changes of the schema registry: a new version, deleted versions, and a level or mode.</summary>
     public static readonly AuditType SchemaRegister = new("schema.register"), SchemaDelete = new("schema.delete"), SchemaConfig = new("schema.config");
 
+    /// <summary>A mirror is created, changed or deleted, or topics of it are promoted.</summary>
+    internal static readonly AuditType MirrorChange = new("mirror.change");
+
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
@@ -45,7 +48,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, SchemaRegister, SchemaDelete, SchemaConfig, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, SchemaRegister, SchemaDelete, SchemaConfig, MirrorChange, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

@@ -20,14 +20,14 @@ internal sealed class AclChanges(AuditedChanges changes)
     public async ValueTask<(ErrorCode Error, string? Message)> MakeAsync(
         MetadataCommand command, AclOperation operation, IReadOnlyCollection<AclRule> changed, RequestContext context)
     {
-        var events = EventsOf(changed, operation, context, before: operation == AclOperation.Delete, after: operation == AclOperation.Create);
+        var events = EventsOf(changed, operation, context.Origin, before: operation == AclOperation.Delete, after: operation == AclOperation.Create);
         var outcome = await changes.ProposeAsync(command, events, context.Aborted).ConfigureAwait(false);
         return (outcome.Error, outcome.Message);
     }
 
     /// <summary>Records rules that a client creates although they exist.</summary>
     public ValueTask<CommandResult> RecordExistingAsync(IEnumerable<AclRule> rules, RequestContext context) =>
-        changes.RecordUnchangedAsync(EventsOf(rules, AclOperation.Create, context, before: true, after: true), context.Aborted);
+        changes.RecordUnchangedAsync(EventsOf(rules, AclOperation.Create, context.Origin, before: true, after: true), context.Aborted);
 
     /// <summary>Records filters of a deletion that select no rule.</summary>
     public ValueTask<CommandResult> RecordUnmatchedAsync(IEnumerable<AclFilter> filters, RequestContext context) => changes.RecordUnchangedAsync(
@@ -42,10 +42,10 @@ internal sealed class AclChanges(AuditedChanges changes)
     /// <summary>One event for each resource.</summary>
     /// <param name="before">Whether the rules exist before the request.</param>
     /// <param name="after">Whether they exist after it.</param>
-    private static List<AuditEvent> EventsOf(IEnumerable<AclRule> rules, AclOperation operation, RequestContext context, bool before, bool after) =>
+    public static List<AuditEvent> EventsOf(IEnumerable<AclRule> rules, AclOperation operation, AuditOrigin by, bool before, bool after) =>
     [
         .. rules.GroupBy(r => (r.ResourceType, r.Pattern, r.ResourceName)).Select(resource =>
-            new AuditEvent(AuditType.AclChange, context.Origin, new Resource(resource.Key.ResourceType, resource.Key.ResourceName).ToString(), operation.ToString())
+            new AuditEvent(AuditType.AclChange, by, new Resource(resource.Key.ResourceType, resource.Key.ResourceName).ToString(), operation.ToString())
             {
                 Changes = [.. resource.Select(r => ChangeOf(r, before, after))],
             }),

@@ -23,4 +23,8 @@ public partial class OffsetCommitValue
     /// <summary>The same as <see cref="ExpireTimestamp"/> beside the topic's id. FlyMQ's own field, which Kafka skips.</summary>
     [Since(4), Tag(10_000), Ignorable]
     public long ExpiresAtMs { get; set; } = -1;
+
+    /// <summary>A mirror has copied the offset from its source. FlyMQ's own field.</summary>
+    [Since(4), Tag(10_001), Ignorable]
+    public bool IsMirrored { get; set; }
 }

@@ -157,6 +157,20 @@ internal static class AdminSamples
         )
     );
 
+    private static readonly ReportRequest MirroredOffsets = new(
+        ReportKind.MirroredOffsets,
+        Offsets: [new("billing", [new("orders", Guid.AllBitsSet, 1, 300, "note", 200, 400)])]
+    );
+
+    private static readonly NodeReport OfMirror = new(
+        2,
+        Mirror: new(
+            [new("orders", 1, 300, 290, 400, 50, "why")],
+            new([new("topic_exists", "why", "orders")], [new("share_group", "why")], ["billing"], 60)
+        ),
+        Commits: [new("billing", Protocol.ErrorCode.NonEmptyGroup, [new("orders", 1, 300, IsMirrored: true)])]
+    );
+
     public static IEnumerable<MessageSample> All =>
         [
             .. Queries.Select(Query),
@@ -180,6 +194,13 @@ internal static class AdminSamples
                 )
             ),
             Json($"{Answer}-Queue", OfQueue, NodeJson.Default.NodeReport),
+            Json(
+                $"{Request}-Mirror",
+                new(ReportKind.Mirror, ["orders"], Mirror: "old"),
+                NodeJson.Default.ReportRequest
+            ),
+            Json($"{Request}-MirroredOffsets", MirroredOffsets, NodeJson.Default.ReportRequest),
+            Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
         ];
 
     private static MessageSample Query(TrailRequestKind kind)

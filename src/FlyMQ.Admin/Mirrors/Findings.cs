@@ -1,0 +1,79 @@
+using FlyMQ.Client.Admin;
+using FlyMQ.Client.Brokers;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>Collects what is in a mirror's way, and what it leaves out. A source cannot make the lists long. One owner.</summary>
+internal sealed class Findings
+{
+    /// <summary>The source cannot be asked now.</summary>
+    public const string Unreachable = "source_unreachable";
+
+    /// <summary>This cluster cannot take a change now.</summary>
+    public const string Busy = "cluster_busy";
+
+    public const string MissingRight = "missing_right";
+    public const string TopicExists = "topic_exists";
+
+    private const int MaxOfReason = 100,
+        MaxLength = 1000;
+
+    private readonly List<MirrorFinding> _problems = [],
+        _notes = [];
+    private readonly Dictionary<string, int> _counts = [];
+
+    public IReadOnlyList<MirrorFinding> Problems => _problems;
+
+    public IReadOnlyList<MirrorFinding> Notes => _notes;
+
+    /// <summary>Whether a problem may go without an operator.</summary>
+    public static bool MayPass(MirrorFinding problem) => problem.Reason is Unreachable or Busy;
+
+    /// <summary>Whether an exception is the source's fault or the network's.</summary>
+    public static bool IsOfSource(Exception error) => error is IOException or RefusedException;
+
+    public void Problem(string reason, string summary, string? topic = null) => Add(_problems, reason, summary, topic);
+
+    public void Problem(Exception ofSource) =>
+        Problem(
+            (ofSource as RefusedException)?.Refusal switch
+            {
+                null => Unreachable,
+                Refusal.Authorization => MissingRight,
+                _ => "source_refuses",
+            },
+            ofSource.Message
+        );
+
+    public void Note(string reason, string summary, string? topic = null) => Add(_notes, reason, summary, topic);
+
+    /// <summary>Makes a problem of a step's failure at the source.</summary>
+    /// <returns>False if it has failed.</returns>
+    public async Task<bool> TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+            return true;
+        }
+        catch (Exception error) when (IsOfSource(error))
+        {
+            Problem(error);
+            return false;
+        }
+    }
+
+    private void Add(List<MirrorFinding> list, string reason, string summary, string? topic)
+    {
+        var count = _counts[reason] = _counts.GetValueOrDefault(reason) + 1;
+        if (count <= MaxOfReason)
+        {
+            var text = string.Concat(summary.Take(MaxLength).Select(c => char.IsControl(c) ? ' ' : c));
+            list.Add(new MirrorFinding(reason, text, topic));
+        }
+        else if (count == MaxOfReason + 1)
+        {
+            list.Add(new MirrorFinding(reason, $"There are more of this kind than the {MaxOfReason} that are listed."));
+        }
+    }
+}

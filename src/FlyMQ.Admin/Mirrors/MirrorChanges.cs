@@ -1,0 +1,182 @@
+using System.Collections.Immutable;
+using FlyMQ.Broker;
+using FlyMQ.Broker.Apis.Security;
+using FlyMQ.Broker.Auditing;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Protocol;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>Makes the changes of one <see cref="Comparison"/>. The audit trail has them under the mirror's name.</summary>
+/// <param name="findings">Takes what this cluster refuses.</param>
+internal sealed class MirrorChanges(
+    AdminBackend backend,
+    MirrorImage mirror,
+    Findings findings,
+    CancellationToken cancellation
+)
+{
+    private const int ItemsOfCommand = 200;
+
+    private readonly AuditedChanges _changes = new(backend.Parts.Metadata, backend.Parts.Audit);
+    private readonly AuditOrigin _origin = new(User: null, ClientIp: null, ClientId: $"flymq-mirror-{mirror.Name}");
+
+    private ClusterImage Image => backend.Parts.Metadata.Image;
+
+    /// <summary>True if this cluster has refused a change.</summary>
+    public bool HasFailed { get; private set; }
+
+    public async Task MakeAsync(Comparison comparison)
+    {
+        // The rules come first, so that those which deny are there when the records are.
+        await CopyAclsAsync(comparison.AddedAcls, comparison.RemovedAcls);
+        await CreateAsync(comparison.Topics);
+        await GrowAsync(comparison.Topics.Grown);
+        await ProposeEachAsync(
+            comparison.Topics.Configured.Where(c =>
+                Image.TopicOrNull(c.Resource.Name) is { Mirror.IsPromoting: false }
+            ),
+            changes => new AlterConfigs(Guid.NewGuid(), [.. changes]),
+            change => ConfigAuditEvents.Altered(Image, change, _origin),
+            change => change.Resource.Name
+        );
+        await ProposeEachAsync(
+            comparison.Quotas,
+            changes => new AlterClientQuotas(Guid.NewGuid(), [.. changes]),
+            change => QuotaAuditEvents.Altered(Image, change, _origin),
+            topicOf: _ => null
+        );
+        foreach (var topic in comparison.Topics.Recreated)
+        {
+            await StopAsync(topic);
+        }
+    }
+
+    private async Task CopyAclsAsync(List<AclRule> added, List<AclRule> removed)
+    {
+        if (added.Count + removed.Count > 0)
+        {
+            var result = await _changes.ProposeAsync(
+                new CopyMirroredAcls(Guid.NewGuid(), mirror.Id, [.. added], [.. removed], backend.Parts.Work.AclBytes),
+                [
+                    .. AclChanges.EventsOf(removed, AclOperation.Delete, _origin, before: true, after: false),
+                    .. AclChanges.EventsOf(added, AclOperation.Create, _origin, before: false, after: true),
+                ],
+                cancellation
+            );
+            Check((result.Error, result.Message), "the access rules", topic: null);
+        }
+    }
+
+    private Task CreateAsync(TopicChanges changes)
+    {
+        List<NewMirroredTopic> topics = [];
+        var added = 0;
+        foreach (var (source, configs) in changes.New)
+        {
+            if (Place(source.Name, source.Partitions, backend.Parts.Topics.ReplicationFactor, added) is { } placed)
+            {
+                topics.Add(new(new NewTopic(Guid.NewGuid(), source.Name, false, placed, configs), source.Id));
+                added += source.Partitions;
+            }
+        }
+
+        var nowMs = backend.Parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return ProposeEachAsync(
+            topics,
+            some => new CreateMirroredTopics(Guid.NewGuid(), mirror.Id, nowMs, [.. some]),
+            topic => TopicAuditEvents.Created(topic.Topic, _origin),
+            topic => topic.Topic.Name
+        );
+    }
+
+    private Task GrowAsync(List<(TopicImage Topic, int Partitions)> wanted)
+    {
+        List<(string Name, NewPartitions Added)> topics = [];
+        var added = 0;
+        foreach (var (topic, partitions) in wanted)
+        {
+            var before = topic.Partitions.Length;
+            if (Place(topic.Name, partitions - before, topic.Partitions[0].Target.Length, added) is { } placed)
+            {
+                topics.Add((topic.Name, new NewPartitions(topic.Id, before, placed)));
+                added += placed.Length;
+            }
+        }
+
+        return ProposeEachAsync(
+            topics,
+            some => new GrowMirroredTopics(Guid.NewGuid(), [.. some.Select(topic => topic.Added)]),
+            topic =>
+                TopicAuditEvents.Grown(
+                    topic.Name,
+                    topic.Added.ExpectedCount,
+                    topic.Added.ExpectedCount + topic.Added.Assignments.Length,
+                    _origin
+                ),
+            topic => topic.Name
+        );
+    }
+
+    /// <param name="added">The partitions that this round has placed before.</param>
+    private ImmutableArray<ImmutableArray<int>>? Place(string topic, int partitions, int replicas, int added)
+    {
+        if (backend.Local.RefusalOf(added + partitions, backend.Parts.Metadata.Limits) is { } refusal)
+        {
+            Check(refusal, topic, topic);
+            return null;
+        }
+
+        var placed = ReplicaPlacement.Place(Image, Image.PartitionCount + added, partitions, replicas);
+        if (placed is null)
+        {
+            Check((ErrorCode.NotEnoughReplicas, $"There are too few nodes for {replicas} replicas."), topic, topic);
+        }
+
+        return placed;
+    }
+
+    private async Task StopAsync(TopicImage topic)
+    {
+        var text = "The source has deleted the topic and created another of its name.";
+        var news = new MirroredPartition { Stop = new MirrorStop(MirrorStopKind.TopicRecreated, text) };
+        var reports = topic.Partitions.Select((p, i) => new MirrorReport(new(topic.Id, i), p.LeaderEpoch, news));
+        var command = new ReportMirroredPartitions(Guid.NewGuid(), [.. reports]);
+        Check((await backend.Parts.Metadata.ProposeAsync(command, cancellation)).OutcomeOf(0), topic.Name, topic.Name);
+    }
+
+    private async Task ProposeEachAsync<T>(
+        IEnumerable<T> items,
+        Func<T[], MetadataCommand> commandOf,
+        Func<T, AuditEvent> eventOf,
+        Func<T, string?> topicOf
+    )
+    {
+        foreach (var some in items.Chunk(ItemsOfCommand))
+        {
+            var result = await _changes.ProposeAsync(commandOf(some), [.. some.Select(eventOf)], cancellation);
+            foreach (var (i, item) in some.Index())
+            {
+                Check(result.OutcomeOf(i), topicOf(item) ?? "a quota", topicOf(item));
+            }
+        }
+    }
+
+    private void Check((ErrorCode Error, string? Message) outcome, string about, string? topic)
+    {
+        if (outcome.Error != ErrorCode.None)
+        {
+            HasFailed = true;
+            findings.Problem(
+                outcome.Error.IsRetriable() ? Findings.Busy : "cluster_refuses",
+                $"This cluster cannot follow with {about}: {outcome.Message ?? outcome.Error.KafkaName()}",
+                topic
+            );
+        }
+    }
+}

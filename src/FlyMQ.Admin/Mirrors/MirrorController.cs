@@ -1,0 +1,64 @@
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Metadata;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>Runs a <see cref="MirrorLoop"/> for each mirror. Without mirrors it only follows the image.</summary>
+internal sealed class MirrorController : IAsyncDisposable
+{
+    private readonly AdminCluster _cluster;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly IDisposable _subscription;
+
+    // Guards the loops.
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Guid, Task> _loops = [];
+
+    public MirrorController(AdminCluster cluster)
+    {
+        _cluster = cluster;
+        _subscription = cluster.Backend.Parts.Metadata.Subscribe(OnChange);
+    }
+
+    /// <summary>May be called again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _subscription.Dispose();
+        await _stopping.CancelAsync();
+        Task ended;
+        lock (_gate)
+        {
+            ended = Task.WhenAll(_loops.Values);
+        }
+
+        await ended;
+    }
+
+    private void OnChange(ClusterChange change)
+    {
+        if (ReferenceEquals(change.Before.Mirrors, change.After.Mirrors))
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            foreach (var (id, _) in _loops.Where(loop => loop.Value.IsCompleted).ToList())
+            {
+                _loops.Remove(id);
+            }
+
+            foreach (var mirror in change.After.Mirrors.Values)
+            {
+                if (!mirror.IsPromoted && !_stopping.IsCancellationRequested && !_loops.ContainsKey(mirror.Id))
+                {
+                    _loops[mirror.Id] = Task.Run(async () =>
+                    {
+                        using var loop = new MirrorLoop(_cluster, mirror.Name, mirror.Id, _stopping.Token);
+                        await loop.RunAsync();
+                    });
+                }
+            }
+        }
+    }
+}

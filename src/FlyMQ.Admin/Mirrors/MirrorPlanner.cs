@@ -1,0 +1,167 @@
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
+using FlyMQ.Client.Brokers;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Partitions;
+using FlyMQ.Security.Acls;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>Finds out what a new mirror would copy, and what is in its way. It changes nothing.</summary>
+/// <param name="source">It has been refreshed, with the rights.</param>
+internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, MirrorImage mirror)
+{
+    private readonly Findings _findings = new();
+
+    public async Task<MirrorPlan> PlanAsync()
+    {
+        var (image, aborted) = (call.Image, call.Aborted);
+        var comparison = await Comparison.OfAsync(source, mirror, image, call.Parts, _findings, aborted);
+        var names = comparison.Topics.New.Select(topic => topic.Source.Name).ToHashSet();
+        var records = await RecordsAsync(names);
+        var sizes = await OptionalAsync(() => source.SizesAsync(names, aborted), "The bytes are not known.");
+        var groups = await source.GroupsAsync(mirror.Settings.GroupPattern, names.Contains, _findings, aborted);
+        var users = await OptionalAsync(() => source.UsersAsync(aborted), "The list of users may lack some.");
+        List<PlannedTopic> topics =
+        [
+            .. comparison.Topics.New.Select(topic => new PlannedTopic(
+                topic.Source.Name,
+                topic.Source.Partitions,
+                records[topic.Source.Name].Sum(),
+                sizes?.GetValueOrDefault(topic.Source.Name),
+                topic.Configs
+            )),
+        ];
+        var bytes = sizes is null ? null : topics.Sum(topic => topic.Bytes);
+        CheckTopics(topics);
+        await CheckCapacityAsync(topics, bytes);
+        NoteDifferences(topics, groups);
+        return new MirrorPlan(
+            call.DryRun,
+            mirror.Name,
+            mirror.SourceClusterId,
+            topics,
+            bytes,
+            [.. groups.Where(group => !group.IsShareGroup).Select(group => group.Id)],
+            comparison.AddedAcls.Count,
+            comparison.Quotas.Count,
+            AccessRules.MissingUsers(users ?? [], comparison.AddedAcls, image),
+            _findings.Problems,
+            _findings.Notes
+        );
+    }
+
+    private async Task<ILookup<string, long>> RecordsAsync(HashSet<string> topics)
+    {
+        Dictionary<(string Topic, int), long> starts = [],
+            ends = [];
+        await _findings.TryAsync(async () =>
+        {
+            starts = await source.OffsetsAsync(topics, ListOffsetsTimestamp.Earliest, call.Aborted);
+            ends = await source.OffsetsAsync(topics, ListOffsetsTimestamp.Latest, call.Aborted);
+        });
+        return ends.ToLookup(end => end.Key.Topic, end => end.Value - starts.GetValueOrDefault(end.Key));
+    }
+
+    /// <summary>Asks for what only the plan needs.</summary>
+    private async Task<T?> OptionalAsync<T>(Func<Task<T>> ask, string consequence)
+        where T : class
+    {
+        try
+        {
+            return await ask();
+        }
+        catch (Exception error) when (Findings.IsOfSource(error))
+        {
+            var isRight = error is RefusedException { Refusal: Refusal.Authorization };
+            var advice = isRight
+                ? "The mirror's user lacks Describe on the cluster, which only this plan needs."
+                : error.Message;
+            _findings.Note("plan_incomplete", $"{consequence} {advice}");
+            return null;
+        }
+    }
+
+    private void CheckTopics(List<PlannedTopic> topics)
+    {
+        if (topics.Count == 0 && _findings.Problems.Count == 0)
+        {
+            _findings.Problem(
+                "no_topics",
+                $"No topic matches {mirror.Settings.TopicPattern} among the {source.Topics.Count} that the mirror's user may describe."
+            );
+        }
+
+        foreach (var name in topics.Select(topic => topic.Name))
+        {
+            if (
+                source.Topics[name].TopicAuthorizedOperations is not int.MinValue and var bits
+                && !new OperationSet(bits).Contains(AclOperation.Read)
+            )
+            {
+                _findings.Problem(Findings.MissingRight, $"The mirror's user needs Read on the topic {name}.", name);
+            }
+        }
+    }
+
+    private async Task CheckCapacityAsync(List<PlannedTopic> topics, long? bytes)
+    {
+        var partitions = topics.Sum(topic => topic.Partitions);
+        if (call.Cluster.Backend.Local.RefusalOf(partitions, call.Parts.Metadata.Limits) is var (_, refusal))
+        {
+            _findings.Problem("cluster_refuses", refusal);
+        }
+
+        var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Status));
+        var needed = bytes * call.Parts.Topics.ReplicationFactor;
+        var free = reports.Sum(report => Math.Max(0, report.Status!.Disk.FreeBytes - report.Status.MinFreeBytes));
+        if (missing.Count == 0 && needed > free)
+        {
+            _findings.Problem("disk_too_small", $"All replicas need {needed} bytes, and the nodes have {free} free.");
+        }
+    }
+
+    private void NoteDifferences(List<PlannedTopic> topics, List<SourceGroup> groups)
+    {
+        var replicas = call.Parts.Topics.ReplicationFactor;
+        var others = topics.FindAll(topic => source.Topics[topic.Name].Partitions[0].ReplicaNodes.Count != replicas);
+        if (others is [var first, ..])
+        {
+            _findings.Note(
+                "replication_differs",
+                $"Topics get this cluster's replication factor, {replicas}. The source has another for {others.Count} of them, such as {first.Name}."
+            );
+        }
+
+        var keys = topics.SelectMany(topic => topic.Configs.Keys).Distinct().Order(StringComparer.Ordinal);
+        foreach (var key in keys.Where(key => TopicConfigs.Table[key] is { NoEffect: true } or { NoEffectYet: true }))
+        {
+            _findings.Note("config_without_effect", $"{key} is copied, and has no effect in FlyMQ.");
+        }
+
+        foreach (var group in groups.Where(group => group.IsShareGroup))
+        {
+            _findings.Note("share_group", OffsetCopy.NoteOfShareGroup(group.Id));
+        }
+
+        if (source.Topics.ContainsKey("_schemas"))
+        {
+            _findings.Note(
+                "schemas",
+                "The source seems to have a schema registry. Copy it with flymq-cli schemas import."
+            );
+        }
+
+        _findings.Note(
+            "visibility",
+            "The source hides the topics and groups that the mirror's user may not describe, so check these lists."
+        );
+        _findings.Note(
+            "producers",
+            "Transactional ids and producers' sequences are not copied. Stop the producers, and start them anew here."
+        );
+    }
+}

@@ -1,0 +1,236 @@
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Partitions;
+using FlyMQ.Protocol;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>
+/// One request to promote topics. It keeps no state: all before its one command can be repeated on any node, and after
+/// that command the partitions' leaders finish by themselves.
+/// </summary>
+internal sealed class Promotion
+{
+    private static readonly TimeSpan FinishTime = TimeSpan.FromSeconds(5);
+
+    private readonly AdminCall _call;
+    private readonly ClusterImage _image;
+    private readonly MirrorImage _mirror;
+    private readonly PromoteMirror _body;
+    private readonly List<string> _names;
+
+    /// <summary>The topics whose promotion has not begun.</summary>
+    private readonly List<TopicImage> _topics;
+    private readonly Findings _warnings = new();
+
+    public Promotion(AdminCall call, ClusterImage image, MirrorImage mirror, PromoteMirror body)
+    {
+        (_call, _image, _mirror, _body) = (call, image, mirror, body);
+        var own = mirror.TopicIds.Select(id => image.TopicsById[id]).ToDictionary(topic => topic.Name);
+        var known = own.Keys.Union(mirror.Ended.Where(e => e.Value == MirrorEnd.Promoted).Select(e => e.Key)).ToList();
+        if (body.Topics?.Except(known).ToList() is [var unknown, ..])
+        {
+            throw ApiException.Of(
+                ErrorCode.UnknownTopicOrPartition,
+                "",
+                $"The mirror {mirror.Name} has no topic {unknown}."
+            );
+        }
+
+        _names = [.. (body.Topics ?? known).Distinct().Order(StringComparer.Ordinal)];
+        _topics = [.. _names.Where(own.ContainsKey).Select(name => own[name]).Where(t => !t.Mirror!.IsPromoting)];
+    }
+
+    private bool IsWhole => _body.Topics is null;
+
+    private AdminCluster Cluster => _call.Cluster;
+
+    public async Task<MirrorPromotion> RunAsync()
+    {
+        if (_topics.Count > 0 || (IsWhole && !_mirror.IsPromoted))
+        {
+            var waiting = _body.Force ? await ForceAsync() : await CheckAsync();
+            if (waiting.Count > 0)
+            {
+                return new MirrorPromotion(_call.DryRun, Done: false, _names, waiting, Warnings: []);
+            }
+
+            await MirrorAudit.ChangeAsync(
+                _call,
+                _mirror.Name,
+                _body.Force ? "ForcePromote" : "Promote",
+                new PromoteMirroredTopics(Guid.NewGuid(), _mirror.Id, [.. _topics.Select(topic => topic.Id)], IsWhole),
+                [new AuditChange("topics", null, IsWhole ? "<all>" : string.Join(',', _topics.Select(t => t.Name)))]
+            );
+        }
+
+        var unfinished = _call.DryRun ? [] : await FinishAsync();
+        return new(
+            _call.DryRun,
+            unfinished.Count == 0,
+            _names,
+            unfinished,
+            [.. _warnings.Problems, .. _warnings.Notes]
+        );
+    }
+
+    private static ApiException Refused(string reason) =>
+        ApiException.Of(ErrorCode.PolicyViolation, "", $"{reason} A forced promotion goes on without what is missing.");
+
+    private async Task<List<MirrorFinding>> ForceAsync()
+    {
+        var copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, _call.Aborted);
+        PromotionRules.WarnOfForce(_topics, copied, _mirror.Settings.GroupPattern is not null, _warnings);
+        PromotionRules.Warn(_topics, copied, _warnings);
+        return [];
+    }
+
+    private async Task<List<MirrorFinding>> CheckAsync()
+    {
+        if (_mirror.Settings.IsPaused)
+        {
+            throw Refused($"The mirror {_mirror.Name} is paused. Resume it first.");
+        }
+
+        var findings = new Findings();
+        _topics.ForEach(topic => StatusRules.AddStored(topic, findings));
+        List<MirrorFinding> waiting = [];
+        if (findings.Problems.Count == 0)
+        {
+            await findings.TryAsync(async () =>
+            {
+                using var source = MirrorSources.Open(_mirror, _call.Parts);
+                waiting = await WatchAsync(source, findings);
+            });
+        }
+
+        var problems = findings.Problems.Where(IsAboutThese).ToList();
+        return problems.Find(problem => !Findings.MayPass(problem)) is { } lasting
+            ? throw Refused(lasting.Summary)
+            : [.. waiting, .. problems.Distinct()];
+    }
+
+    private bool IsAboutThese(MirrorFinding finding) =>
+        IsWhole || finding.Topic is null || _topics.Exists(topic => topic.Name == finding.Topic);
+
+    private async Task<List<MirrorFinding>> WatchAsync(SourceCluster source, Findings findings)
+    {
+        var aborted = _call.Aborted;
+        await source.RefreshAsync(aborted);
+        await PendingAsync(source, findings);
+        if (findings.Problems.Any(IsAboutThese))
+        {
+            return [];
+        }
+
+        var names = _topics.ConvertAll(topic => topic.Name);
+        var ofOffsets = new Findings();
+        var offsets = new OffsetCopy(Cluster, source, _mirror, _topics, ofOffsets, aborted);
+        var before = new SourcePositions(await EndsAsync(), await offsets.ReadAsync());
+        await Task.Delay(TimeSpan.FromSeconds(_body.QuietSeconds), _call.Parts.Time, aborted);
+
+        // The order matters: the offsets are limited by what is copied, and the source's ends are the last word.
+        var copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, aborted);
+        var groups = await offsets.ReadAsync();
+        await (_call.DryRun ? Task.CompletedTask : offsets.WriteAsync(groups));
+        await source.RefreshAsync(aborted);
+        var pending = await PendingAsync(source, findings);
+        var after = new SourcePositions(await EndsAsync(), groups);
+        foreach (var problem in ofOffsets.Problems)
+        {
+            findings.Problem(problem.Reason, problem.Summary);
+        }
+
+        WarnOfGroups(groups, ofOffsets);
+        PromotionRules.Warn(_topics, copied, _warnings);
+        return
+        [
+            .. PromotionRules.WaitingFor(_topics, before, after, copied),
+            .. pending,
+            .. pending.Count == 0 ? [] : copied.Check?.Problems.Where(IsAboutThese) ?? [],
+        ];
+
+        Task<Dictionary<(string, int), long>> EndsAsync() =>
+            source.OffsetsAsync(names, ListOffsetsTimestamp.Latest, aborted);
+    }
+
+    /// <summary>The changes that the controller has yet to make.</summary>
+    private async Task<List<MirrorFinding>> PendingAsync(SourceCluster source, Findings findings)
+    {
+        var comparison = await Comparison.OfAsync(source, _mirror, _image, _call.Parts, findings, _call.Aborted);
+        var (topics, pending) = (comparison.Topics, new Findings());
+        var names = topics
+            .New.Select(topic => topic.Source.Name)
+            .Concat(topics.Grown.Select(grown => grown.Topic.Name))
+            .Concat(topics.Configured.Select(change => change.Resource.Name))
+            .Concat(topics.Recreated.Select(topic => topic.Name));
+        foreach (var name in names.Distinct())
+        {
+            pending.Problem(
+                "not_followed",
+                $"The source's topic {name} is new or has changed, and is not followed yet.",
+                name
+            );
+        }
+
+        if (comparison.AddedAcls.Count + comparison.RemovedAcls.Count + comparison.Quotas.Count > 0)
+        {
+            pending.Problem(
+                "not_followed",
+                "The source's access rules or quotas have changed, and are not copied yet."
+            );
+        }
+
+        return [.. pending.Problems.Where(IsAboutThese)];
+    }
+
+    private void WarnOfGroups(List<SourceGroup> groups, Findings ofOffsets)
+    {
+        foreach (var note in ofOffsets.Notes)
+        {
+            _warnings.Note(note.Reason, note.Summary, note.Topic);
+        }
+
+        foreach (var group in groups.Where(group => group.HasMembers))
+        {
+            var summary =
+                $"The group {group.Id} still has members at the source. What they commit now does not follow.";
+            _warnings.Note("group_runs_at_source", summary);
+        }
+    }
+
+    /// <summary>Waits a little for the leaders.</summary>
+    private async Task<List<MirrorFinding>> FinishAsync()
+    {
+        var (time, findings) = (_call.Parts.Time, new Findings());
+        List<TopicImage> left;
+        for (var began = time.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(20), time, _call.Aborted))
+        {
+            var image = _call.Image;
+            var own = (image.Mirrors.GetValueOrDefault(_mirror.Name)?.TopicIds ?? []).Select(id =>
+                image.TopicsById[id]
+            );
+            left = [.. IsWhole ? own : own.IntersectBy(_names, topic => topic.Name)];
+            if (left.Count == 0 || time.GetElapsedTime(began) > FinishTime)
+            {
+                break;
+            }
+        }
+
+        foreach (var topic in left)
+        {
+            var open = Enumerable.Range(0, topic.Partitions.Length).Where(p => !topic.Mirror![p].IsPromoted).ToList();
+            findings.Problem(
+                "promoting",
+                $"{StatusRules.Name(topic, open[0], open.Count)} is not writable yet. That needs a leader with enough replicas in sync.",
+                topic.Name
+            );
+        }
+
+        return [.. findings.Problems];
+    }
+}

@@ -1,0 +1,110 @@
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>The ends of a source's partitions and the offsets of its groups, at about one moment.</summary>
+internal sealed record SourcePositions(
+    Dictionary<(string Topic, int Partition), long> Ends,
+    IReadOnlyList<SourceGroup> Groups
+);
+
+/// <summary>Decides what a promotion waits for, and what it warns of. Pure.</summary>
+internal static class PromotionRules
+{
+    /// <summary>Why the source does not stand still, or is not copied yet. Empty if the topics can be promoted.</summary>
+    public static List<MirrorFinding> WaitingFor(
+        IEnumerable<TopicImage> topics,
+        SourcePositions before,
+        SourcePositions after,
+        CopiedEnds copied
+    )
+    {
+        var findings = new Findings();
+        foreach (var ends in after.Ends.GroupBy(end => end.Key.Topic).OrderBy(t => t.Key, StringComparer.Ordinal))
+        {
+            if (ends.Any(end => before.Ends.GetValueOrDefault(end.Key, -1) != end.Value))
+            {
+                findings.Problem("source_moves", $"Producers still write to {ends.Key} at the source.", ends.Key);
+            }
+        }
+
+        foreach (var topic in topics.ExceptBy(findings.Problems.Select(p => p.Topic).ToList(), topic => topic.Name))
+        {
+            var unequal = Enumerable
+                .Range(0, topic.Partitions.Length)
+                .Select(p =>
+                    (Index: p, Led: copied.Of(topic.Name, p), End: after.Ends.GetValueOrDefault((topic.Name, p), -1))
+                )
+                .Where(p => p.Led?.Copied != p.End)
+                .ToList();
+            if (unequal is [var (index, led, end), ..])
+            {
+                var state =
+                    led is null ? "has no leader here that answers."
+                    : end < 0 ? "is not at the source."
+                    : $"is copied up to offset {led.Copied}, and the source ends at {end}. {led.Error}";
+                var summary = $"{StatusRules.Name(topic, index, unequal.Count)} {state}".TrimEnd();
+                findings.Problem("not_copied", summary, topic.Name);
+            }
+        }
+
+        var earlier = before.Groups.ToDictionary(group => group.Id, group => group.Offsets);
+        foreach (var group in after.Groups.Where(g => !g.Offsets.SequenceEqual(earlier.GetValueOrDefault(g.Id, []))))
+        {
+            findings.Problem("group_moves", $"The group {group.Id} still commits at the source.");
+        }
+
+        return [.. findings.Problems];
+    }
+
+    /// <summary>What the source's clients may notice after any promotion.</summary>
+    public static void Warn(IEnumerable<TopicImage> topics, CopiedEnds copied, Findings warnings)
+    {
+        foreach (var topic in topics)
+        {
+            var open = Enumerable
+                .Range(0, topic.Partitions.Length)
+                .Where(p => copied.Of(topic.Name, p) is { } led && led.Stable < led.Copied)
+                .ToList();
+            if (open is [var first, ..])
+            {
+                var summary =
+                    $"{StatusRules.Name(topic, first, open.Count)} has an open transaction, which is aborted.";
+                warnings.Note("transaction_aborted", summary, topic.Name);
+            }
+
+            StatusRules.AddStored(topic, warnings);
+        }
+    }
+
+    /// <summary>What may be missing after a promotion that has not asked the source.</summary>
+    public static void WarnOfForce(
+        IEnumerable<TopicImage> topics,
+        CopiedEnds copied,
+        bool copiesGroups,
+        Findings warnings
+    )
+    {
+        foreach (var topic in topics)
+        {
+            var led = Enumerable.Range(0, topic.Partitions.Length).Select(p => copied.Of(topic.Name, p)).ToList();
+            var lacking = led.Sum(p => Math.Max(0, p?.SourceEnd - p?.Copied ?? 0));
+            var summary = led.Exists(p => p?.SourceEnd is null || p.LagMs is null)
+                ? $"{topic.Name} lacks {lacking} records or more. The source's end is not known for all its partitions."
+                : FormattableString.Invariant(
+                    $"{topic.Name} lacks {lacking} records that the source is known to have, and may lack all that it took in the last {Math.Max(1, Math.Ceiling(led.Max(p => p!.LagMs!.Value) / 1000.0))} s."
+                );
+            warnings.Note("records_may_be_missing", summary, topic.Name);
+        }
+
+        if (copiesGroups)
+        {
+            var age = copied.Check?.AgeMs is { } ms ? $"{(ms + 999) / 1000} s ago" : "at an unknown time";
+            warnings.Note(
+                "offsets_may_be_old",
+                $"The groups' offsets were last copied {age}. Consumers repeat what they have read since."
+            );
+        }
+    }
+}

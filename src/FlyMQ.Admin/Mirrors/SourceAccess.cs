@@ -1,0 +1,64 @@
+using FlyMQ.Client.Brokers;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Quotas;
+using FlyMQ.Protocol.Messages.Security;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>Reads the access rules, quotas and users of a source, with requests that Kafka 2.8 knows.</summary>
+internal static class SourceAccess
+{
+    public static async Task<List<AclRule>> AclsAsync(this SourceCluster source, CancellationToken cancellation)
+    {
+        var request = new DescribeAclsRequest
+        {
+            ResourceTypeFilter = (sbyte)AclResourceType.Any,
+            PatternTypeFilter = (sbyte)AclPatternType.Any,
+            Operation = (sbyte)AclOperation.Any,
+            PermissionType = (sbyte)AclPermission.Any,
+            ResourceNameFilter = null,
+            PrincipalFilter = null,
+            HostFilter = null,
+        };
+        var answer = await source.AskAnyAsync(request, cancellation);
+        if (answer.ErrorCode == ErrorCode.SecurityDisabled)
+        {
+            throw new RefusedException(Refusal.Unsupported, "The source has no authorizer, so it has no access rules.");
+        }
+
+        RefusedException.ThrowIfError(answer.ErrorCode, "read the access rules, which needs Describe on the cluster");
+        return
+        [
+            .. from resource in answer.Resources
+            from acl in resource.Acls
+            select new AclRule(
+                (AclResourceType)resource.ResourceType,
+                resource.ResourceName,
+                (AclPatternType)resource.PatternType,
+                acl.Principal,
+                acl.Host,
+                (AclOperation)acl.Operation,
+                (AclPermission)acl.PermissionType
+            ),
+        ];
+    }
+
+    public static async Task<List<DescribeClientQuotasResponse.EntryData>> QuotasAsync(
+        this SourceCluster source,
+        CancellationToken cancellation
+    )
+    {
+        var answer = await source.AskAnyAsync(new DescribeClientQuotasRequest(), cancellation);
+        RefusedException.ThrowIfError(answer.ErrorCode, "read the quotas, which needs DescribeConfigs on the cluster");
+        return answer.Entries ?? [];
+    }
+
+    /// <summary>The users that have a password for SCRAM.</summary>
+    public static async Task<List<string>> UsersAsync(this SourceCluster source, CancellationToken cancellation)
+    {
+        var answer = await source.AskAnyAsync(new DescribeUserScramCredentialsRequest { Users = null }, cancellation);
+        RefusedException.ThrowIfError(answer.ErrorCode, "list the users, which needs Describe on the cluster");
+        return answer.Results.ConvertAll(result => result.User);
+    }
+}

@@ -1,0 +1,28 @@
+using System.Collections.Immutable;
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Broker.Mirroring;
+
+/// <summary>What the controller has found when it last compared a mirror with its source.</summary>
+/// <param name="Groups">Those whose offsets follow.</param>
+/// <param name="AnsweredAt">The timestamp of the last round that has copied all offsets. Null if there was none.</param>
+internal sealed record MirrorCheck(
+    IReadOnlyList<MirrorFinding> Problems,
+    IReadOnlyList<MirrorFinding> Notes,
+    IReadOnlyList<string> Groups,
+    long? AnsweredAt
+);
+
+/// <summary>The checks of all mirrors, for status and metrics. Only the controller has any. Safe to use from any thread.</summary>
+internal sealed class MirrorChecks
+{
+    private ImmutableDictionary<Guid, MirrorCheck> _byMirror = [];
+
+    public MirrorCheck? Of(Guid mirror) => Volatile.Read(ref _byMirror).GetValueOrDefault(mirror);
+
+    /// <param name="check">Null to forget it.</param>
+    public void Set(Guid mirror, MirrorCheck? check) =>
+        ImmutableInterlocked.Update(ref _byMirror, all =>
+            check is null ? all.Remove(mirror) : all.SetItem(mirror, check)
+        );
+}

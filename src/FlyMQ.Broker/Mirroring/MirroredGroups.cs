@@ -1,0 +1,42 @@
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Topics;
+using FlyMQ.Coordination.Offsets;
+using FlyMQ.Metadata;
+using FlyMQ.Protocol;
+using FlyMQ.Security.Audit;
+
+namespace FlyMQ.Broker.Mirroring;
+
+/// <summary>Offsets that one group has committed at a mirror's source.</summary>
+internal sealed record MirroredGroup(string Id, IReadOnlyList<MirroredOffset> Offsets);
+
+/// <summary>Gives the offsets of a source's groups to the shards of this node.</summary>
+internal sealed class MirroredGroups(GroupCoordinator groups, ITopicCreation creation, IMetadataQuorum metadata)
+{
+    private const int BytesOfOffset = 200;
+
+    /// <summary>Creates <c>__consumer_offsets</c> if no group has needed it yet.</summary>
+    public ValueTask<ErrorCode> PrepareAsync(CancellationToken cancellation) =>
+        creation.EnsureAsync(TopicNames.ConsumerOffsets, AuditOrigin.Broker, cancellation);
+
+    /// <summary>Answers when the offsets are committed. A group of another node gets NOT_COORDINATOR.</summary>
+    public Task<MirroredCommit[]> CommitAsync(IEnumerable<MirroredGroup> mirrored, CancellationToken cancellation) =>
+        Task.WhenAll(mirrored.Select(group => CommitAsync(group, cancellation)));
+
+    private async Task<MirroredCommit> CommitAsync(MirroredGroup group, CancellationToken cancellation) =>
+        await groups
+            .AskForNodeAsync(
+                group.Id,
+                (shard, effects, now) =>
+                    MirroredOffsets.Commit(shard, group.Id, group.Offsets.Where(IsBeingCopied), effects, now),
+                error => new MirroredCommit(group.Id, error, []),
+                group.Offsets.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length)),
+                cancellation
+            )
+            .AsTask()
+            // The answer comes on the shard's thread.
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+    private bool IsBeingCopied(MirroredOffset offset) =>
+        metadata.Image.TopicOrNull(offset.TopicId) is { Mirror.IsPromoting: false };
+}
