@@ -57,6 +57,7 @@ internal static class CommandLine
             QuotaCommands.Create(),
             ClusterCommands.Create(),
             MirrorCommands.Create(),
+            TieringCommands.Create(),
             TransactionCommands.Create(),
             ClusterCommands.Health(),
             TopCommand.Create(),

@@ -21,7 +21,7 @@ public sealed record ClusterImage
     {
     }
 
-    /// <summary>How many commands have been applied; the state machine takes its broker epochs from it.</summary>
+    /// <summary>Rises with each command that is applied; the state machine takes its broker epochs from it.</summary>
     public long Version { get; internal init; }
 
     /// <summary>Made once, <see cref="Guid.Empty"/> before; shown as <see cref="ClusterIdText"/>.</summary>

@@ -125,6 +125,8 @@ internal sealed class ImageEdit(ClusterImage image)
 
     public void SetSchemas(SchemaImage schemas) => Image = Image with { Schemas = schemas };
 
+    public void SkipToVersion(long version) => Image = Image with { Version = version };
+
     public void SetTiers(TierImage tiers) => Image = Image with { Tiers = tiers };
 
     public void Put(MirrorImage mirror) => Image = Image with

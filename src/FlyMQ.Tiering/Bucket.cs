@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
@@ -26,6 +27,26 @@ internal sealed class Bucket(TierParts parts, ObjectKeys keys)
 
     /// <summary>Fails unless the bucket has a catalog.</summary>
     public Task FindAsync(ObjectId catalog) => GetAsync(keys.Of(catalog), 0, 1);
+
+    /// <param name="size">As a listing has it.</param>
+    public async Task<ClusterImage> GetCatalogAsync(ObjectId id, long size)
+    {
+        var key = keys.Of(id);
+        if (size <= 0 || size > Array.MaxLength)
+        {
+            throw Damaged(key, $"it has {size} bytes");
+        }
+
+        var bytes = await GetAsync(key, 0, (int)size).ConfigureAwait(false);
+        try
+        {
+            return CatalogFormat.Decode(id, bytes);
+        }
+        catch (MetadataFormatException e)
+        {
+            throw Damaged(key, e.Message);
+        }
+    }
 
     public Task<Manifest> GetManifestAsync(TopicIdPartition partition, ManifestLink link) =>
         GetFramedAsync(partition, link.End, link.Id, ObjectKind.Manifest, link.Bytes, Manifest.Read);

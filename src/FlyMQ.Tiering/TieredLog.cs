@@ -63,7 +63,10 @@ internal sealed class TieredLog : IRemoteLog
         {
             (_pointer, _config) = (pointer, config);
             var start = Offset.Max(_bounds.Start, pointer.Start);
-            _bounds = new TierBounds(start, pointer.End, pointer.Manifest?.EndEpoch ?? LeaderEpoch.None);
+            _bounds = new TierBounds(start, pointer.End, pointer.Manifest?.EndEpoch ?? LeaderEpoch.None)
+            {
+                ResetEpoch = pointer.ResetEpoch,
+            };
             _retention = _retention with { Ms = config.LocalRetentionMs, Bytes = config.LocalRetentionBytes };
         }
     }

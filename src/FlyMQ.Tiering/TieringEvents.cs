@@ -25,6 +25,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     private readonly Lock _gate = new();
     private readonly long[] _failures = new long[Enum.GetValues<TierWork>().Length];
     private readonly Dictionary<(TierWork, ObjectFault?), long> _loggedAt = [];
+    private long _badObjects;
 
     /// <summary>Some work has failed in the last two minutes.</summary>
     public bool HasFailed
@@ -38,6 +39,9 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         }
     }
 
+    /// <summary>The failures in which an object was missing or damaged.</summary>
+    public long BadObjects => Volatile.Read(ref _badObjects);
+
     public long FailuresOf(TierWork work) => Volatile.Read(ref _failures[(int)work]);
 
     /// <summary>Counts a failure. Of each kind, one in ten seconds is logged.</summary>
@@ -47,6 +51,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         lock (_gate)
         {
             _failures[(int)work]++;
+            _badObjects += kind.Fault is ObjectFault.Missing or ObjectFault.Damaged ? 1 : 0;
             if (_loggedAt.TryGetValue(kind, out var at) && time.GetElapsedTime(at) < Quiet)
             {
                 return;
@@ -63,7 +68,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     [LoggerMessage(
         9001,
         LogLevel.Error,
-        "Another cluster with this id has written the catalog {Key}. Uploads, retention and sweeps of tiered topics stop."
+        "Another cluster with this id has written the catalog {Key}. Uploads, retention and sweeps of tiered topics stop. See: flymq-cli tiering adopt --dry-run"
     )]
     public partial void Stranger(string key);
 
@@ -97,6 +102,13 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         "The deleted topic {Topic} ({TopicId}) has left the trash. The next sweep deletes its records in the bucket."
     )]
     public partial void TrashExpired(string topic, string topicId);
+
+    [LoggerMessage(
+        9011,
+        LogLevel.Warning,
+        "The log of {Topic}-{Partition} is emptied, because an adopted catalog has other records. It begins again at offset {Offset}."
+    )]
+    public partial void Reset(string topic, int partition, Offset offset);
 
     [LoggerMessage(
         EventId = 9000,

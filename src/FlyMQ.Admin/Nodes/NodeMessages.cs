@@ -5,6 +5,7 @@ using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Offsets;
+using FlyMQ.Tiering.Adopting;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -31,18 +32,21 @@ internal enum ReportKind
 
     /// <summary>Commits a source's offsets, and reports what has become of them.</summary>
     MirroredOffsets = 31,
+    Adoption = 40,
 }
 
 /// <summary>Asks a node for figures that no Kafka request has. The asking node has checked its user's rights.</summary>
 /// <param name="Topics">The topics of <see cref="ReportKind.Topics"/>.</param>
 /// <param name="Group">One group, with its partitions; null for all groups.</param>
+/// <param name="Catalog">The key of the stranger's catalog that <see cref="ReportKind.Adoption"/> is about.</param>
 internal sealed record ReportRequest(
     ReportKind Kind,
     IReadOnlyList<string>? Topics = null,
     string? Group = null,
     QueueQuestion? Queue = null,
     string? Mirror = null,
-    IReadOnlyList<MirroredGroup>? Offsets = null
+    IReadOnlyList<MirroredGroup>? Offsets = null,
+    string? Catalog = null
 );
 
 /// <summary>A node's answer. Only the field that was asked for is set.</summary>
@@ -61,8 +65,13 @@ internal sealed record NodeReport(
     IReadOnlyList<QueuePlace>? Places = null,
     QueueReport? Queue = null,
     MirrorNodeReport? Mirror = null,
-    IReadOnlyList<MirroredCommit>? Commits = null
+    IReadOnlyList<MirroredCommit>? Commits = null,
+    SurveyReport? Survey = null
 );
+
+/// <summary>A node's tiered replicas beside a stranger's catalog.</summary>
+/// <param name="Failure">Why they could not be compared, in a sentence.</param>
+internal sealed record SurveyReport(IReadOnlyList<ReplicaFinding> Replicas, string? Failure = null);
 
 /// <param name="MinFreeBytes">With less free disk space the node refuses records.</param>
 internal sealed record NodeStatus(
@@ -99,7 +108,17 @@ internal sealed record TopicReport(
     double? RecordsPerSecond = null
 );
 
-internal readonly record struct PartitionReport(int Partition, long Start, long End, long Bytes, long Records);
+internal readonly record struct PartitionReport(
+    int Partition,
+    long Start,
+    long End,
+    long Bytes,
+    long Records,
+    TierReport? Tier = null
+);
+
+/// <summary>What only the leader knows of a tiered partition.</summary>
+internal sealed record TierReport(long LocalStart, long LagBytes, long LagMs);
 
 /// <param name="Members">0 on nodes that do not coordinate the group.</param>
 /// <param name="Lags">One for each topic. In the report of one group, one for each partition that the node leads.</param>

@@ -8,6 +8,8 @@ using FlyMQ.Coordination.Groups;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Process;
 using FlyMQ.Storage;
+using FlyMQ.Tiering;
+using FlyMQ.Tiering.Adopting;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -49,8 +51,24 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Node,
                 Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)
             ),
+            ReportKind.Adoption => new(Node, Survey: await SurveyAsync(request.Catalog!)),
             _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
         };
+
+    private async Task<SurveyReport> SurveyAsync(string key)
+    {
+        try
+        {
+            return backend.Broker.Tiering is not { Tiers: var tiers } ? new([])
+                : await StrangersCatalog.FindAsync(tiers) is { } catalog && catalog.Key == key
+                    ? new(await ReplicaSurvey.RunAsync(tiers, catalog.Image))
+                : new([], $"Its bucket lacks {key}, or the other cluster still runs and has written a newer one.");
+        }
+        catch (IOException e)
+        {
+            return new([], e.Message);
+        }
+    }
 
     private NodeStatus Status()
     {
@@ -93,7 +111,10 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                         partition.Log.SizeInBytes,
                         view.HighWatermark
                             - view.LogStartOffset
-                            - partition.SkippedBetween(view.LogStartOffset, view.HighWatermark)
+                            - partition.SkippedBetween(view.LogStartOffset, view.HighWatermark),
+                        partition.Remote is TieredLog log
+                            ? new TierReport(view.LocalStartOffset.Value, log.LagBytes, log.LagMs)
+                            : null
                     )
                 );
             }

@@ -27,6 +27,7 @@ internal static class TopicRoutes
                     .. Paging.Parameters,
                     .. ListOrders.Topics.Parameters,
                     new("internal", "Includes the broker's own topics.", "boolean"),
+                    new("tiered", "Only tiered topics.", "boolean"),
                 ]
             );
         api.MapPost("/topics", CreateAsync)
@@ -67,9 +68,11 @@ internal static class TopicRoutes
     internal static async Task<Page<TopicInfo>> ListAsync(AdminCall call)
     {
         await call.CatchUpAsync();
-        var showsInternal = call.Flag("internal");
+        var (showsInternal, onlyTiered) = (call.Flag("internal"), call.Flag("tiered"));
         var visible = call.Image.Topics.Values.Where(t =>
-            (showsInternal || !t.IsInternal) && call.May(AclOperation.Describe, Resource.Topic(t.Name))
+            (showsInternal || !t.IsInternal)
+            && !(onlyTiered && t.Pointers.IsEmpty)
+            && call.May(AclOperation.Describe, Resource.Topic(t.Name))
         );
         if (!ListOrders.Topics.IsUsual(call))
         {
@@ -116,6 +119,11 @@ internal static class TopicRoutes
                 )
                 {
                     Records = report?.Records,
+                    RemoteBytes = topic.PointerOrNull(index)?.Bytes,
+                    LocalStartOffset = report?.Tier?.LocalStart,
+                    TieredEndOffset = topic.PointerOrNull(index)?.End.Value,
+                    UploadLagBytes = report?.Tier?.LagBytes,
+                    UploadLagSeconds = report?.Tier?.LagMs / 1000.0,
                 };
             });
         return ListOrders.Partitions.PageOf(
@@ -198,7 +206,13 @@ internal static class TopicRoutes
             ApiException.ThrowIf(result.ErrorCode, about, result.ErrorMessage);
         }
 
-        return call.Changed(about, "deleted with all its records");
+        var hours = TieringRoutes.OptionsOf(call).TrashMs / TimeSpan.MillisecondsPerHour;
+        return call.Changed(
+            about,
+            topic.Pointers.IsEmpty || hours == 0
+                ? "deleted with all its records"
+                : $"deleted. Its uploaded records stay in the bucket for {hours} h (tiering.trash_hours)"
+        );
     }
 
     internal static async Task<ChangeResult> AddPartitionsAsync(AdminCall call, AddPartitions body)
@@ -322,6 +336,9 @@ internal static class TopicRoutes
             PartitionsWithLeaderDown = faults.LeaderDown,
             PartitionsWithReplicaDown = faults.ReplicaDown,
             RecordsPerSecond = isWhole ? reports.Aggregate((double?)0, (sum, r) => sum + r.RecordsPerSecond) : null,
+            RemoteBytes = topic.Pointers.IsEmpty ? null : topic.Pointers.Sum(pointer => pointer.Bytes),
+            UploadLagBytes = isWhole && !topic.Pointers.IsEmpty ? led.Sum(p => p.Tier?.LagBytes) : null,
+            UploadLagSeconds = isWhole ? led.Max(p => p.Tier?.LagMs) / 1000.0 : null,
             Compacted = call.May(AclOperation.DescribeConfigs, Resource.Topic(topic.Name))
                 ? call.Parts.Configs.TopicConfig(call.Image, topic).Compact
                 : null,

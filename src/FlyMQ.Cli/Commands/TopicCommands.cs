@@ -82,13 +82,14 @@ internal static class TopicCommands
                         ),
                         grid,
                         new Report()
-                            .Facts(
+                            .Facts([
                                 ("Topic", topic.Name),
                                 ("Id", topic.Id),
                                 ("Records", topic.Records),
                                 ("Size", Cell.Bytes(topic.Bytes)),
-                                ("Compacted", topic.Compacted is { } compacted ? (Cell)compacted : (Cell)(string?)null)
-                            )
+                                ("Compacted", topic.Compacted is { } compacted ? (Cell)compacted : (Cell)(string?)null),
+                                .. TierFacts(topic),
+                            ])
                             .Table(grid)
                             .TableIfAny(ConfigGrid(configs))
                     )
@@ -282,27 +283,47 @@ internal static class TopicCommands
 
     private static Grid TopicGrid(IEnumerable<TopicInfo> topics) =>
         Grid.Of(
-            topics,
-            ("topic", t => t.Name),
-            ("partitions", t => t.Partitions),
-            ("replicas", t => t.ReplicationFactor),
-            ("records", t => t.Records),
-            ("size", t => Cell.Bytes(t.Bytes)),
-            ("under_replicated", t =>
-                Cell.Faults(t.UnderReplicatedPartitions, t.PartitionsWithReplicaDown, Tone.Warning)
-            ),
-            ("offline", t => Cell.Faults(t.OfflinePartitions, t.PartitionsWithLeaderDown, Tone.Bad))
-        );
+                topics,
+                ("topic", t => t.Name),
+                ("partitions", t => t.Partitions),
+                ("replicas", t => t.ReplicationFactor),
+                ("records", t => t.Records),
+                ("size", t => Cell.Bytes(t.Bytes)),
+                ("under_replicated", t =>
+                    Cell.Faults(t.UnderReplicatedPartitions, t.PartitionsWithReplicaDown, Tone.Warning)
+                ),
+                ("offline", t => Cell.Faults(t.OfflinePartitions, t.PartitionsWithLeaderDown, Tone.Bad))
+            )
+            .AndIf(
+                topics.Any(t => t.RemoteBytes is not null),
+                Grid.Of(topics, ("remote", t => Cell.Bytes(t.RemoteBytes)))
+            );
+
+    private static (string, Cell)[] TierFacts(TopicInfo topic) =>
+        topic.RemoteBytes is null
+            ? []
+            : [("Remote", Cell.Bytes(topic.RemoteBytes)), ("Upload lag", Cell.Bytes(topic.UploadLagBytes))];
 
     private static Grid PartitionGrid(IEnumerable<PartitionInfo> partitions) =>
         Grid.Of(
+                partitions,
+                ("partition", p => p.Partition),
+                ("leader", p => ((Cell)p.Leader).In(p.Leader is null ? Tone.Bad : Tone.Plain)),
+                ("replicas", p => Cell.List(p.Replicas)),
+                ("isr", p => Cell.List(p.Isr).In(p.Isr.Count < p.Replicas.Count ? Tone.Warning : Tone.Plain)),
+                ("start", p => p.StartOffset),
+                ("end", p => p.EndOffset),
+                ("size", p => Cell.Bytes(p.Bytes))
+            )
+            .AndIf(partitions.Any(p => p.RemoteBytes is not null), TierGrid(partitions));
+
+    private static Grid TierGrid(IEnumerable<PartitionInfo> partitions) =>
+        Grid.Of(
             partitions,
-            ("partition", p => p.Partition),
-            ("leader", p => ((Cell)p.Leader).In(p.Leader is null ? Tone.Bad : Tone.Plain)),
-            ("replicas", p => Cell.List(p.Replicas)),
-            ("isr", p => Cell.List(p.Isr).In(p.Isr.Count < p.Replicas.Count ? Tone.Warning : Tone.Plain)),
-            ("start", p => p.StartOffset),
-            ("end", p => p.EndOffset),
-            ("size", p => Cell.Bytes(p.Bytes))
+            ("local_start", p => p.LocalStartOffset),
+            ("tiered_end", p => p.TieredEndOffset),
+            ("remote", p => Cell.Bytes(p.RemoteBytes)),
+            ("upload_lag", p => Cell.Bytes(p.UploadLagBytes)),
+            ("waiting", p => Cell.Seconds(p.UploadLagSeconds))
         );
 }

@@ -13,6 +13,10 @@ internal sealed record Grid(IReadOnlyList<string> Headers, IReadOnlyList<Cell[]>
             [.. items.Select(item => columns.Select(column => column.Cell(item)).ToArray())]
         );
 
+    /// <summary>Adds the columns of a grid that has a row for each of these.</summary>
+    public Grid AndIf(bool isWanted, Grid more) =>
+        isWanted ? new([.. Headers, .. more.Headers], [.. Rows.Zip(more.Rows, (a, b) => (Cell[])[.. a, .. b])]) : this;
+
     /// <summary>Writes RFC 4180. A text never becomes a formula, and a negative number stays a number.</summary>
     public void WriteCsv(Terminal terminal, bool withHeaders = true)
     {

@@ -31,6 +31,15 @@ public sealed record TopicInfo(
 
     /// <summary>True if <c>cleanup.policy</c> has <c>compact</c>. Null for a user who may not read the topic's configuration.</summary>
     public bool? Compacted { get; init; }
+
+    /// <summary>The size of its records in the bucket. Null unless the topic is tiered.</summary>
+    public long? RemoteBytes { get; init; }
+
+    /// <summary>The bytes that wait for their upload, without segments that are uploaded in part.</summary>
+    public long? UploadLagBytes { get; init; }
+
+    /// <summary>The time that the oldest committed record has waited for its upload.</summary>
+    public double? UploadLagSeconds { get; init; }
 }
 
 /// <summary>The offsets and the size are null if the leader did not answer.</summary>
@@ -49,6 +58,21 @@ public sealed record PartitionInfo(
 {
     /// <summary>Without markers, aborted records and those that compaction has removed.</summary>
     public long? Records { get; init; }
+
+    /// <summary>The size of its records in the bucket. Null unless the topic is tiered.</summary>
+    public long? RemoteBytes { get; init; }
+
+    /// <summary>The first offset on the leader's disk, in a tiered topic.</summary>
+    public long? LocalStartOffset { get; init; }
+
+    /// <summary>The offset after the last record in the bucket.</summary>
+    public long? TieredEndOffset { get; init; }
+
+    /// <summary>The bytes that wait for their upload, without a segment that is uploaded in part.</summary>
+    public long? UploadLagBytes { get; init; }
+
+    /// <summary>The time that the oldest committed record has waited for its upload.</summary>
+    public double? UploadLagSeconds { get; init; }
 }
 
 /// <param name="Value">Null for a secret.</param>

@@ -103,6 +103,7 @@ public static class CommandCodec
             (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),
             (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),
             (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),
+            (CommandType.AdoptCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AdoptCatalog.Read(head.Id, ref r)),
             (CommandType.EmptyTrash, 1, _, _, _) => reader.Struct((ref MetadataReader r) => EmptyTrash.Read(head.Id, ref r)),
             (CommandType.FenceUploads, 1, _, _, _) => new FenceUploads(head.Id),
             _ => throw new MetadataFormatException($"command {head.Type} version {head.Version} is not known to this release"),

@@ -35,6 +35,7 @@ internal enum CommandType
     AnnounceCatalog = 62,
     FenceUploads = 63,
     EmptyTrash = 68,
+    AdoptCatalog = 69,
     CreateMirror = 70,
     UpdateMirror = 71,
     DeleteMirror = 72,

@@ -22,7 +22,9 @@ internal abstract record CatalogCommand(Guid Id, ObjectId Catalog, ImmutableArra
     internal override CommandResult Apply(ImageEdit edit)
     {
         var tiers = (edit.Image.Tiers ?? new TierImage()).Judge(Unknown);
-        var goesOn = tiers.Stranger is null && !(Catalog.Version <= tiers.Catalog?.Version);
+        // An image from before an adoption lacks the adopted pointers, so no sweep may go by it.
+        var goesOn =
+            tiers.Stranger is null && Catalog.Version >= tiers.Fence && !(Catalog.Version <= tiers.Catalog?.Version);
         edit.SetTiers(goesOn ? Change(tiers) : tiers);
         return CommandResult.Ok;
     }
@@ -53,15 +55,25 @@ internal sealed record ReserveCatalog(Guid Id, ObjectId Catalog, ImmutableArray<
 internal sealed record AnnounceCatalog(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
     : CatalogCommand(Id, Catalog, Unknown)
 {
+    /// <inheritdoc cref="TierImage.CatalogAtMs"/>
+    public long AtMs { get; init; }
+
     internal override CommandType Type => CommandType.AnnounceCatalog;
 
+    internal override void Write(MetadataWriter writer)
+    {
+        base.Write(writer);
+        writer.Int(AtMs);
+    }
+
     internal static AnnounceCatalog Read(Guid id, ref MetadataReader reader) =>
-        new(id, TierCodec.ReadId(ref reader), reader.List(TierCodec.ReadId));
+        new(id, TierCodec.ReadId(ref reader), reader.List(TierCodec.ReadId)) { AtMs = reader.Int() };
 
     protected override TierImage Change(TierImage tiers) =>
         tiers with
         {
             Catalog = Catalog,
+            CatalogAtMs = AtMs,
             Reserved = tiers.Reserved.RemoveAll(other => other.Version < Catalog.Version || other == Catalog),
         };
 }

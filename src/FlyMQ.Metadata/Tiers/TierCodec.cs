@@ -45,6 +45,7 @@ internal static class TierCodec
         writer.Int(pointer.Start.Value);
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
+        writer.Int(pointer.ResetEpoch.Value);
     }
 
     public static TierPointer ReadPointer(ref MetadataReader reader) =>
@@ -53,7 +54,17 @@ internal static class TierCodec
             Start = new(reader.Int()),
             Bytes = reader.Int(),
             Manifest = ReadManifestOrNull(ref reader),
+            ResetEpoch = new(reader.Int32()),
         };
+
+    public static void Write(MetadataWriter writer, TrashedTopic entry)
+    {
+        writer.Struct(entry.Topic, Structures.Topic);
+        writer.Int(entry.DeletedAtMs);
+    }
+
+    public static TrashedTopic ReadTrashed(ref MetadataReader reader) =>
+        new(reader.Struct(Structures.ReadTopic), reader.Int());
 
     public static void Write(MetadataWriter writer, TierImage tiers)
     {
@@ -61,11 +72,8 @@ internal static class TierCodec
         Write(writer, tiers.Catalog ?? default);
         writer.List(tiers.Reserved, Write);
         Write(writer, tiers.Stranger ?? default);
-        writer.List([.. tiers.Trash.Topics], static (w, entry) =>
-        {
-            w.Struct(entry.Topic, Structures.Topic);
-            w.Int(entry.DeletedAtMs);
-        });
+        writer.List([.. tiers.Trash.Topics], Write);
+        writer.Int(tiers.CatalogAtMs);
     }
 
     public static TierImage ReadImage(ref MetadataReader reader) =>
@@ -75,9 +83,8 @@ internal static class TierCodec
             Catalog = ReadIdOrNull(ref reader),
             Reserved = reader.List(ReadId),
             Stranger = ReadIdOrNull(ref reader),
-            Trash = reader
-                .List(static (ref MetadataReader r) => new TrashedTopic(r.Struct(Structures.ReadTopic), r.Int()))
-                .Aggregate(TopicTrash.Empty, static (trash, entry) => trash.With(entry)),
+            Trash = reader.List(ReadTrashed).Aggregate(TopicTrash.Empty, static (trash, entry) => trash.With(entry)),
+            CatalogAtMs = reader.Int(),
         };
 
     private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>

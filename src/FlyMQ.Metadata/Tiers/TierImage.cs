@@ -11,6 +11,9 @@ internal sealed record TierImage
     /// <summary>The newest catalog that is known to be in the bucket.</summary>
     public ObjectId? Catalog { get; init; }
 
+    /// <summary>When the controller took the image of the last catalog that it has announced, in ms since 1970.</summary>
+    public long CatalogAtMs { get; init; }
+
     /// <summary>The catalogs that a controller may have written, and that are not older than <see cref="Catalog"/>.</summary>
     public ImmutableArray<ObjectId> Reserved { get; init; } = [];
 

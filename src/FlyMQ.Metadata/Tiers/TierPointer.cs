@@ -33,6 +33,9 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>The bytes of the ranges that reach beyond <see cref="Start"/>. A leader corrects it after a deletion.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
+    public LeaderEpoch ResetEpoch { get; init; }
+
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
 

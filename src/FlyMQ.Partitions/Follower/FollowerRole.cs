@@ -58,7 +58,8 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
         Volatile.Read(ref _hasReadersUntilMs) is > 0 and var untilMs && partition.MonotonicMs() < untilMs;
 
     /// <summary>Under the lock.</summary>
-    private bool CanFollow => partition.Follower == this && partition.KnowsProducers;
+    private bool CanFollow =>
+        partition.Follower == this && partition.KnowsProducers && partition.Remote?.Bounds.GivesUp(Log) != true;
 
     /// <summary>What to tell the leader; absent while this replica cannot follow. May read files.</summary>
     public ReplicaPosition Position()

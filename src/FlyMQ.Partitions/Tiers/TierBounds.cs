@@ -9,6 +9,9 @@ namespace FlyMQ.Partitions.Tiers;
 /// <param name="EndEpoch">The leader epoch of the record before it.</param>
 internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch)
 {
+    /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
+    public LeaderEpoch ResetEpoch { get; init; }
+
     public bool HasRecords => Start < End;
 
     /// <summary>Every leader's log reaches this far, and the next upload begins here.</summary>
@@ -20,13 +23,17 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// </summary>
     public Offset StartWith(Offset localStart) => localStart > End ? Offset.Max(localStart, Start) : Start;
 
+    /// <summary>Whether a log is from before an adoption that has reset the partition. It neither leads nor follows.</summary>
+    public bool GivesUp(IPartitionLog log) =>
+        ResetEpoch.Value > 0 && log.LatestEpoch is var latest && latest != LeaderEpoch.None && latest < ResetEpoch;
+
     /// <summary>Whether a log lacks committed records, or has others in their place. The bucket wins then.</summary>
     public bool Contradicts(IPartitionLog log)
     {
         // The epoch first, because a log forgets it after its start has risen.
         var epoch = HasRecords ? log.EpochAt(End - 1) : LeaderEpoch.None;
         var differs = epoch != LeaderEpoch.None && epoch != EndEpoch && log.StartOffset < End;
-        return log.FenceReason is null && (log.EndOffset < Next || differs);
+        return GivesUp(log) || (log.FenceReason is null && (log.EndOffset < Next || differs));
     }
 }
 

@@ -27,6 +27,9 @@ public sealed class AuditType
     /// <summary>The admin API has given dead records of a share group another try.</summary>
     internal static readonly AuditType GroupRedrive = new("group.redrive");
 
+    /// <summary>The admin API has taken over another cluster's catalog in the bucket.</summary>
+    internal static readonly AuditType TieringAdopt = new("tiering.adopt");
+
     /// <summary>Changes of the schema registry: a new version, deleted versions, and a level or mode.</summary>
     public static readonly AuditType SchemaRegister = new("schema.register"), SchemaDelete = new("schema.delete"), SchemaConfig = new("schema.config");
 
@@ -48,7 +51,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, SchemaRegister, SchemaDelete, SchemaConfig, MirrorChange, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, TieringAdopt, SchemaRegister, SchemaDelete, SchemaConfig, MirrorChange, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

@@ -111,7 +111,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
         }
 
         // The image comes before the reservation. So a cluster that takes the catalog for its own has all that is in it.
-        var image = _parts.Image();
+        var (image, atMs) = (_parts.Image(), TimeOfDay.Of(_parts.Time).LatestMs);
         var id = new ObjectId(image.Version, _parts.NewId());
         if (
             !await TryCommitAsync(new ReserveCatalog(_parts.NewId(), id, unknown)).ConfigureAwait(false)
@@ -132,7 +132,8 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             );
         }
 
-        await TryCommitAsync(new AnnounceCatalog(_parts.NewId(), id, UnknownAmong(listed))).ConfigureAwait(false);
+        await TryCommitAsync(new AnnounceCatalog(_parts.NewId(), id, UnknownAmong(listed)) { AtMs = atMs })
+            .ConfigureAwait(false);
         return _parts.Image().Tiers!.Catalog == id ? image : null;
     }
 

@@ -35,7 +35,11 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         Dictionary<TieredLog, LedTier> led = [];
         foreach (var log in tiers.Logs())
         {
-            if (image.Tiers is { Catalog: { } catalog, Stranger: null })
+            // The log may still have a pointer that the image has given up.
+            if (
+                image.Tiers is { Catalog: { } catalog, Stranger: null }
+                && image.PointerOrNull(log.Partition.Id)?.Since == log.Pointer.Since
+            )
             {
                 log.OnCatalog(catalog);
             }
@@ -44,6 +48,11 @@ internal sealed class TierUpkeep(NodeTiers tiers)
             {
                 var known = _led.GetValueOrDefault(log);
                 led[log] = known?.Epoch == view.LeaderEpoch ? known : new LedTier(log, view.LeaderEpoch, tiers);
+            }
+            else if (log.Partition.Follower is { } role && log.Bounds.GivesUp(log.Partition.Log))
+            {
+                _parts.Events.Reset(log.Partition.Topic, log.Partition.Id.Partition, log.Bounds.Next);
+                _parts.Discard(log.Partition, role.Epoch);
             }
             else
             {

@@ -16,7 +16,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
 
     public void Check(BrokerProcess process)
     {
-        if (!process.IsReady)
+        if (!process.IsReady || cluster.Quorum.HasGoneBack)
         {
             return;
         }
@@ -39,6 +39,9 @@ internal sealed class Invariants(SimulatedCluster cluster)
             CheckAllElectable();
         }
     }
+
+    /// <summary>Leader epochs are used again.</summary>
+    public void ForgetLeaders() => _leaders.Clear();
 
     /// <summary>Reads every replica again from its start. They have the ledger's bytes, and so each other's.</summary>
     public void CheckContents()

@@ -38,6 +38,9 @@ internal sealed class Quorum(SimulatedCluster cluster)
     /// <summary>Every proposal of a node, in the order of their sending.</summary>
     public List<Proposal> Proposals { get; } = [];
 
+    /// <summary>True from <see cref="GoBackTo"/> until a script ends it. Nothing is held to the ledgers meanwhile.</summary>
+    public bool HasGoneBack { get; set; }
+
     private bool Commits => Leader is { DiskHangs: false };
 
     /// <summary>Whether a node gets what is committed now.</summary>
@@ -76,6 +79,16 @@ internal sealed class Quorum(SimulatedCluster cluster)
     }
 
     public void Depose() => Leader = null;
+
+    /// <summary>Forgets the later commands, as a backup or a voter that was behind does. No node may run.</summary>
+    public void GoBackTo(ClusterImage earlier)
+    {
+        // What is on its way has no quorum to arrive at.
+        Depose();
+        _world.Run(ProposalTimeoutMs);
+        (Image, Topic, HasGoneBack) = (earlier, earlier.TopicOrNull(SimulatedCluster.TopicId), true);
+        cluster.Invariants.ForgetLeaders();
+    }
 
     public Proposal Propose(BrokerProcess sender, MetadataCommand command)
     {
@@ -118,7 +131,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
         {
             _world.Tell($"Version {Image.Version}: {Describe.Command(command)} {Describe.Topic(Topic)}");
             cluster.Invariants.OnCommitted(before, command, result);
-            cluster.Tiers?.OnCommitted(before, command, result);
+            (HasGoneBack ? null : cluster.Tiers)?.OnCommitted(before, command, result);
             PokeThoseBehind();
         }
 

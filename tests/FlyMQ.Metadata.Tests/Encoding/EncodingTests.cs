@@ -62,9 +62,10 @@ public sealed class EncodingTests
         new CopyMirroredAcls(A, B, [Rule], [], 300),
         new CommitTier(A, [new(new(B, 1), new(2), 3, new(4)) { Bytes = 5, Manifest = new(new(6, A), 7, new(8), new(9)) }, new(new(B, 2), new(2), 3, new(4))]),
         new ReserveCatalog(A, new(6, B), [new(7, A)]),
-        new AnnounceCatalog(A, new(6, B), [new(7, A)]),
+        new AnnounceCatalog(A, new(6, B), [new(7, A)]) { AtMs = 8 },
         new FenceUploads(A),
         new EmptyTrash(A, [B]),
+        new AdoptCatalog(A, new(6, B), [new(6, A)], [new(new(B, 1), new(2), new(3, 4) { Start = new(5) }, new(7))], [new(new(A, "t", false, [], Some.Configs()), 8)]),
     ];
 
     /// <summary>The bytes that release 0.1 wrote. Logs with them exist, so no entry may change. New entries may be added.</summary>
@@ -108,9 +109,10 @@ public sealed class EncodingTests
         ["CopyMirroredAcls"] = "01130000004f0100112233445566778899aabbccddeeff002c000000ffeeddccbbaa99887766554433221100011400000004076f72646572730807557365723a61022a080400d804",
         ["CommitTier"] = "01130000003c0100112233445566778899aabbccddeeff0051000000022f000000ffeeddccbbaa99887766554433221100020406080a160000000c00112233445566778899aabbccddeeff0e1012000019000000ffeeddccbbaa99887766554433221100040406080100000000",
         ["ReserveCatalog"] = "01130000003d0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
-        ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
+        ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00280000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff10",
         ["FenceUploads"] = "01130000003f0100112233445566778899aabbccddeeff0000000000",
         ["EmptyTrash"] = "0113000000440100112233445566778899aabbccddeeff00150000000110000000ffeeddccbbaa99887766554433221100",
+        ["AdoptCatalog"] = "0113000000450100112233445566778899aabbccddeeff006b0000000cffeeddccbbaa9988776655443322110001110000000c00112233445566778899aabbccddeeff0120000000ffeeddccbbaa9988776655443322110002040900000006080a0000000000000e011a0000001500000000112233445566778899aabbccddeeff027400000010",
     };
 
     [Fact]

@@ -86,6 +86,12 @@ internal static class AdminSamples
         new TrailCheck(2, 291, 10, 300, "ab", "why")
     );
 
+    private static readonly NodeReport OfTiering = new(
+        2,
+        Topics: [new TopicReport("orders", 300, [new(1, 10, 30, 4000, 20, new TierReport(15, 500, 600))])],
+        Survey: new SurveyReport([new(Guid.AllBitsSet, 1, 2, 10, 30, 20, LacksObjects: true)], "why")
+    );
+
     private static readonly NodeReport OfGroup = new(
         2,
         Topics: [new TopicReport("orders", 300, [], RecordsPerSecond: 1.5)],
@@ -201,6 +207,12 @@ internal static class AdminSamples
             ),
             Json($"{Request}-MirroredOffsets", MirroredOffsets, NodeJson.Default.ReportRequest),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
+            Json(
+                $"{Request}-Adoption",
+                new ReportRequest(ReportKind.Adoption, Catalog: "key"),
+                NodeJson.Default.ReportRequest
+            ),
+            Json($"{Answer}-Tiering", OfTiering, NodeJson.Default.NodeReport),
         ];
 
     private static MessageSample Query(TrailRequestKind kind)

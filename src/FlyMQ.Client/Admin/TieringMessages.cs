@@ -1,0 +1,52 @@
+using System.Text.Json.Serialization;
+
+namespace FlyMQ.Client.Admin;
+
+/// <param name="HasBucket">The settings of the node that answers name a bucket.</param>
+/// <param name="CatalogTime">The time of the newest copy of the metadata in the bucket. Null before the first.</param>
+/// <param name="Stranger">The key of another cluster's catalog, which stops tiering. Null without one.</param>
+/// <param name="Problems">Those of the nodes' health that concern the bucket.</param>
+internal sealed record TieringInfo(
+    bool HasBucket,
+    long TrashHours,
+    DateTimeOffset? CatalogTime,
+    string? Stranger,
+    IReadOnlyList<HealthProblem> Problems,
+    IReadOnlyList<int> MissingNodes
+);
+
+/// <summary>A deleted topic whose records are still in the bucket.</summary>
+internal sealed record TrashInfo(
+    string Name,
+    string Id,
+    int Partitions,
+    long RemoteBytes,
+    DateTimeOffset DeletedAt,
+    DateTimeOffset ExpiresAt
+);
+
+/// <param name="Plan">The field of a dry run's answer. It agrees to that answer's losses. Only a dry run needs none.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record AdoptStranger(string? Plan = null);
+
+/// <param name="Plan">Changes with the catalog, with the partitions that are reset, and with the losses.</param>
+/// <param name="Catalog">The key of the other cluster's newest catalog.</param>
+/// <param name="CatalogTime">By the store's clock. What the other cluster has uploaded since is deleted.</param>
+/// <param name="Partitions">Those that change.</param>
+/// <param name="Trash">The catalog's tiered topics that this cluster lacks. They go to its trash.</param>
+internal sealed record AdoptionResult(
+    bool DryRun,
+    string Plan,
+    string Catalog,
+    DateTimeOffset CatalogTime,
+    IReadOnlyList<AdoptedOffsets> Partitions,
+    IReadOnlyList<LostOffsets> Losses,
+    IReadOnlyList<TrashInfo> Trash
+);
+
+/// <summary>A partition's offsets after an adoption.</summary>
+/// <param name="Reset">Its replicas are emptied, and begin again at the tiered end.</param>
+internal sealed record AdoptedOffsets(string Topic, int Partition, long StartOffset, long TieredEndOffset, bool Reset);
+
+/// <summary>Records that an adoption gives up, and of which no other copy is known.</summary>
+internal sealed record LostOffsets(string Topic, int Partition, long FirstOffset, long LastOffset, string Reason);
