@@ -27,6 +27,7 @@ public sealed class ConsolePages
         ("cluster/nodes", "free of"),
         ("cluster/clients", "rdkafka"),
         ("cluster/transactions", "No transactions"),
+        ("cluster/tiering", "No bucket"),
         ("cluster/configuration", "Default"),
         ("slow-requests", "Produce"),
         ("audit", "Topic:orders"),

@@ -13,11 +13,13 @@ import { count, dateTime, NONE, plural, seconds, visible } from '../lib/format.j
 import { live } from '../lib/live.js';
 import { mayOnCluster, me } from '../lib/me.js';
 import { go } from '../lib/router.js';
+import { tieringTab } from './cluster/tiering.js';
 
 const TABS = [
   { name: 'nodes', label: 'Nodes', needs: 'Describe', content: nodesTab },
   { name: 'clients', label: 'Clients', needs: 'DescribeConfigs', content: clientsTab },
   { name: 'transactions', label: 'Transactions', needs: 'Describe', content: transactionsTab },
+  { name: 'tiering', label: 'Tiered storage', needs: 'Describe', content: tieringTab },
   { name: 'configuration', label: 'Configuration', needs: 'DescribeConfigs', content: configurationTab },
 ];
 

@@ -14,7 +14,7 @@ import { groupsTab } from './topic/groups.js';
 import { partitionsTab } from './topic/partitions.js';
 import { recordsTab } from './topic/records.js';
 import { trafficTab } from './topic/traffic.js';
-import { topicMarks, topicStatus } from './topics.js';
+import { isTiered, topicMarks, topicStatus } from './topics.js';
 
 const TABS = [
   { name: 'records', label: 'Records', needs: 'Read', content: recordsTab },
@@ -37,7 +37,7 @@ export default async function topicPage(page) {
       plural(now.partitions, 'partition'),
       plural(now.replication_factor, 'replica'),
       plural(now.records, 'record'),
-      bytes(now.bytes),
+      isTiered(now) ? `${bytes(now.bytes)} local · ${bytes(now.remote_bytes)} remote` : bytes(now.bytes),
       rate > 0 && `${amount(rate)} records/s`,
     ];
     update(state, topicStatus(now), topicMarks(now));
@@ -68,7 +68,7 @@ export default async function topicPage(page) {
 const actions = (topic) => [
   may(topic, 'Delete') && [
     button('Purge', () => confirmPurge(topic.name), { symbol: 'broom' }),
-    button('Delete', () => confirmDelete(topic.name), { symbol: 'trash-can' }),
+    button('Delete', () => confirmDelete(topic.name, isTiered(topic)), { symbol: 'trash-can' }),
   ],
   may(topic, 'Write') && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
 ];
@@ -88,10 +88,12 @@ async function confirmPurge(name) {
   });
 }
 
-const confirmDelete = (name) =>
+const confirmDelete = (name, hasTrash) =>
   confirmDanger({
     title: `Delete ${name}?`,
-    text: 'This deletes the topic with all its records, and the offsets that groups have in it. It cannot be undone.',
+    text: hasTrash
+      ? 'This deletes the topic, and the offsets that groups have in it. Its uploaded records stay in the bucket for tiering.trash_hours.'
+      : 'This deletes the topic with all its records, and the offsets that groups have in it. It cannot be undone.',
     name,
     submit: 'Delete topic',
     async action() {

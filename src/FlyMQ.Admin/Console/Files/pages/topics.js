@@ -13,7 +13,8 @@ export default function topics(page) {
   const list = pagedList(page, {
     address: 'topics',
     filters: { q: page.query.q, internal: page.query.internal, sort: page.query.sort, order: page.query.order },
-    render: (items) => table(COLUMNS, items, { key: (topic) => topic.name, ...list.sorting('name') }),
+    render: (items) =>
+      table([...COLUMNS, items.some(isTiered) && REMOTE], items, { key: (t) => t.name, ...list.sorting('name') }),
     whenEmpty: () =>
       me.can_create_topics
         ? empty(
@@ -45,10 +46,15 @@ export function topicStatus(topic) {
   return status('good', topic.replication_factor > 1 ? 'In sync' : 'Online');
 }
 
+export const isTiered = (topic) => typeof topic.remote_bytes === 'number';
+
 export const topicMarks = (topic) => [
   topic.compacted && badge('info', 'Compacted'),
+  isTiered(topic) && badge('info', 'Tiered'),
   topic.internal && badge('plain', 'Internal'),
 ];
+
+const REMOTE = { title: 'Remote', kind: 'number', isOptional: true, cell: (t) => bytes(t.remote_bytes) };
 
 const COLUMNS = [
   {

@@ -6,9 +6,17 @@ import { toast } from '../../components/notice.js';
 import { table } from '../../components/table.js';
 import { path, send } from '../../lib/api.js';
 import { h, icon } from '../../lib/dom.js';
-import { bytes, count } from '../../lib/format.js';
+import { bytes, count, seconds } from '../../lib/format.js';
 import { may } from '../../lib/me.js';
 import { href, reload } from '../../lib/router.js';
+import { isTiered } from '../topics.js';
+
+const TIER_COLUMNS = [
+  { title: 'Local start', kind: 'number', isOptional: true, cell: (p) => count(p.local_start_offset) },
+  { title: 'Remote', kind: 'number', isOptional: true, cell: (p) => bytes(p.remote_bytes) },
+  { title: 'Upload lag', kind: 'number', isOptional: true, cell: (p) => bytes(p.upload_lag_bytes) },
+  { title: 'Waiting', kind: 'number', isOptional: true, cell: (p) => seconds(p.upload_lag_seconds) },
+];
 
 export function partitionsTab(page, topic) {
   const number = ({ partition }) =>
@@ -41,6 +49,7 @@ export function partitionsTab(page, topic) {
     { title: 'End offset', kind: 'number', sort: 'end_offset', cell: (p) => count(p.end_offset) },
     { title: 'Records', kind: 'number', sort: 'records', isOptional: true, cell: (p) => count(p.records) },
     { title: 'Size', kind: 'number', sort: 'bytes', isOptional: true, cell: (p) => bytes(p.bytes) },
+    ...(isTiered(topic) ? TIER_COLUMNS : []),
   ];
   const list = pagedList(page, {
     address: path`topics/${topic.name}/partitions`,

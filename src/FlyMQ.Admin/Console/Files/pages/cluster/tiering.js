@@ -1,0 +1,118 @@
+import { button } from '../../components/controls.js';
+import { confirmDanger } from '../../components/dialog.js';
+import { card, command, empty, link, muted, slot, stat, status } from '../../components/layout.js';
+import { pagedList } from '../../components/list.js';
+import { toast } from '../../components/notice.js';
+import { table } from '../../components/table.js';
+import { get, path, send } from '../../lib/api.js';
+import { h, update } from '../../lib/dom.js';
+import { bytes, count, dateTime, plural, seconds } from '../../lib/format.js';
+import { live } from '../../lib/live.js';
+import { mayOnCluster } from '../../lib/me.js';
+import { reload } from '../../lib/router.js';
+
+/**
+ * @typedef {object} Tiering
+ * @property {boolean} has_bucket
+ * @property {number} trash_hours
+ * @property {string|null} catalog_time
+ * @property {string|null} stranger
+ * @property {Array<{node: number, message: string}>} problems
+ */
+
+/** @typedef {{name: string, bytes: number|null, remote_bytes: number, upload_lag_bytes: number|null, upload_lag_seconds: number|null}} TieredTopic */
+
+/** @typedef {{name: string, id: string, partitions: number, remote_bytes: number, deleted_at: string, expires_at: string}} DeletedTopic */
+
+/** @typedef {Parameters<typeof live>[0] & {signal: AbortSignal}} Page */
+
+/**
+ * The bucket's state, the tiered topics and the trash.
+ * @param {Page} page
+ */
+export async function tieringTab(page) {
+  /** @type {Tiering} */
+  const first = await get('tiering', null, page.signal);
+  if (!first.has_bucket && first.problems.length === 0) {
+    const text = 'With tiering.s3.bucket in the settings of all nodes, topics can keep their old records in S3.';
+    return card(null, empty('box-archive', 'No bucket', text));
+  }
+
+  const [stats, problems] = [slot('.stats'), h('div')];
+  live(page, async (signal) => {
+    /** @type {Tiering} */
+    const tiering = await get('tiering', null, signal);
+    update(stats, figures(tiering));
+    update(problems, tiering.problems.length > 0 && h('div.padded', advice(tiering)));
+  });
+  return [card(null, [stats, problems]), card('Tiered topics', topics(page)), card('Trash', trash(page))];
+}
+
+/** @param {Tiering} tiering */
+const figures = ({ problems, stranger, catalog_time, trash_hours }) => [
+  stat(
+    'Bucket',
+    stranger ? status('bad', 'Stopped') : problems.length ? status('warn', 'Failing') : status('good', 'No failures'),
+    'in the last two minutes',
+  ),
+  stat('Newest catalog', dateTime(catalog_time), 'the copy of the metadata in the bucket'),
+  stat('Trash', trash_hours ? plural(trash_hours, 'hour') : 'Off', 'keeps the records of deleted topics'),
+];
+
+/** @param {Tiering} tiering */
+const advice = ({ problems, stranger }) => [
+  problems.map(({ node, message }) => h('p', `Node ${node}: ${message}`)),
+  stranger && command('flymq-cli tiering adopt --dry-run'),
+];
+
+/** @type {Array<{title: string, kind: 'number'|'grow', isOptional?: boolean, cell: (topic: TieredTopic) => unknown}>} */
+const TOPIC_COLUMNS = [
+  { title: 'Topic', kind: 'grow', cell: (t) => link(['topics', t.name, 'partitions'], t.name) },
+  { title: 'Local', kind: 'number', cell: (t) => bytes(t.bytes) },
+  { title: 'Remote', kind: 'number', cell: (t) => bytes(t.remote_bytes) },
+  { title: 'Upload lag', kind: 'number', isOptional: true, cell: (t) => bytes(t.upload_lag_bytes) },
+  { title: 'Waiting', kind: 'number', isOptional: true, cell: (t) => seconds(t.upload_lag_seconds) },
+];
+
+/** @param {Page} page */
+const topics = (page) =>
+  pagedList(page, {
+    address: 'topics',
+    fixed: { tiered: true },
+    render: (/** @type {TieredTopic[]} */ items) => table(TOPIC_COLUMNS, items),
+    whenEmpty: () => empty('layer-group', 'No tiered topic', 'Set remote.storage.enable=true for a topic.'),
+  }).content;
+
+/** @type {Array<{title: string, kind?: 'number'|'grow'|'actions', isOptional?: boolean, cell: (topic: DeletedTopic) => unknown}>} */
+const TRASH_COLUMNS = [
+  { title: 'Deleted topic', kind: 'grow', cell: (t) => t.name },
+  { title: 'Id', isOptional: true, cell: (t) => muted(t.id) },
+  { title: 'Partitions', kind: 'number', isOptional: true, cell: (t) => count(t.partitions) },
+  { title: 'Remote', kind: 'number', cell: (t) => bytes(t.remote_bytes) },
+  { title: 'Expires', cell: (t) => dateTime(t.expires_at) },
+  { title: 'Actions', kind: 'actions', cell: (t) => mayOnCluster('Alter') && button('Purge', () => confirmPurge(t)) },
+];
+
+/** @param {Page} page */
+const trash = (page) =>
+  pagedList(page, {
+    address: 'tiering/trash',
+    render: (/** @type {DeletedTopic[]} */ items) => [
+      table(TRASH_COLUMNS, items),
+      h('div.padded', command('flymq-cli topics restore NAME')),
+    ],
+    whenEmpty: () => empty('trash-can', 'The trash is empty', 'Deleted tiered topics appear here.'),
+  }).content;
+
+/** @param {DeletedTopic} topic */
+const confirmPurge = ({ name, id }) =>
+  confirmDanger({
+    title: `Give up ${name}?`,
+    text: 'The next sweep deletes its records in the bucket. It cannot be restored afterwards.',
+    name,
+    submit: 'Purge topic',
+    async action() {
+      toast((await send('DELETE', path`tiering/trash/${id}`)).summary);
+      reload();
+    },
+  });
