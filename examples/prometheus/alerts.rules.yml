@@ -575,6 +575,55 @@ groups:
           description: "It is still in sync, so producers with acks=all wait for it. Runbook: see that node's flushes (FlyMQSyncLatencyHigh) and processor time, and the network between the two."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqreplicalaghigh"
 
+  - name: flymq-tiering-alerts
+    rules:
+      - alert: FlyMQBucketFails
+        expr: |
+          sum by (job, instance) (increase(flymq_tiering_failures_total{job="flymq"}[5m])) > 0
+            unless on (job, instance) increase(flymq_tiering_bad_objects_total{job="flymq"}[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The bucket of FlyMQ at {{ $labels.instance }} fails"
+          description: "Records stay on the disks, and old ones cannot be read. Runbook: the broker's log has the reason, and flymq config check tries the bucket."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqbucketfails"
+
+      - alert: FlyMQUploadsBehind
+        expr: |
+          max by (job, instance, topic) (flymq_tiering_upload_lag_seconds{job="flymq"})
+            > on (job, instance) group_left () (flymq_tiering_max_lag_seconds{job="flymq"} + 15 * 60)
+            unless on (job, instance) flymq_tiering_stranger{job="flymq"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records of {{ $labels.topic }} at {{ $labels.instance }} have waited {{ $value | humanizeDuration }} for their upload"
+          description: "They stay on the disks, and a restore from the bucket would lack them. Runbook: see whether the bucket fails, or is slower than the producers."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymquploadsbehind"
+
+      - alert: FlyMQTieredObjectLost
+        expr: increase(flymq_tiering_bad_objects_total{job="flymq"}[10m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "FlyMQ at {{ $labels.instance }} has found a missing or damaged object in its bucket"
+          description: "Consumers stop at its records. Runbook: the broker's log names the object; bring it back from the bucket's versions or its replica."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtieredobjectlost"
+
+      # Only the leader of the quorum tells it, so that there is one alert.
+      - alert: FlyMQTieringStopped
+        expr: |
+          flymq_tiering_stranger{job="flymq"} == 1
+            and on (job, instance) flymq_cluster_leader{job="flymq"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Another cluster's catalog stops the tiering of FlyMQ at {{ $labels.instance }}"
+          description: "Uploads and retention of tiered topics stop, so the disks fill up. Runbook: stop the other cluster, and see flymq-cli tiering adopt --dry-run."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtieringstopped"
+
   - name: flymq-security-alerts
     rules:
       - alert: FlyMQCertificateExpires

@@ -16,6 +16,7 @@ group_eval_order:
   - flymq-consumer-alerts
   - flymq-storage-alerts
   - flymq-partition-alerts
+  - flymq-tiering-alerts
   - flymq-security-alerts
 
 tests:
@@ -1494,6 +1495,108 @@ tests:
               summary: "A certificate of FlyMQ at a:9094 expires in 23h 0m 0s"
               description: "When it has expired clients cannot connect any more. Runbook: renew it now."
               runbook_url: "/user/runbooks.md#flymqcertificateexpirestoday"
+
+  # FlyMQBucketFails: an outage; a few requests that fail; a lost object, which has an alert of its own.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_tiering_failures_total{job="flymq", instance="a:9094", work="upload"}'
+        values: '0+2x30'
+      - series: 'flymq_tiering_failures_total{job="flymq", instance="b:9094", work="upload"}'
+        values: '0x10 3x20'
+      - series: 'flymq_tiering_failures_total{job="flymq", instance="c:9094", work="download"}'
+        values: '0+2x30'
+      - series: 'flymq_tiering_bad_objects_total{job="flymq", instance="c:9094"}'
+        values: '0+2x30'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: FlyMQBucketFails
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: FlyMQBucketFails
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The bucket of FlyMQ at a:9094 fails"
+              description: "Records stay on the disks, and old ones cannot be read. Runbook: the broker's log has the reason, and flymq config check tries the bucket."
+              runbook_url: "/user/runbooks.md#flymqbucketfails"
+
+  # FlyMQUploadsBehind: uploads that stand still; a quiet topic with a long tiering.max_lag_ms; a cluster whose tiering is stopped.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_tiering_upload_lag_seconds{job="flymq", instance="a:9094", topic="orders"}'
+        values: '3600+60x30'
+      - series: 'flymq_tiering_max_lag_seconds{job="flymq", instance="a:9094"}'
+        values: '3600x30'
+      - series: 'flymq_tiering_upload_lag_seconds{job="flymq", instance="b:9094", topic="orders"}'
+        values: '3600+60x30'
+      - series: 'flymq_tiering_max_lag_seconds{job="flymq", instance="b:9094"}'
+        values: '86400x30'
+      - series: 'flymq_tiering_upload_lag_seconds{job="flymq", instance="c:9094", topic="orders"}'
+        values: '3600+60x30'
+      - series: 'flymq_tiering_max_lag_seconds{job="flymq", instance="c:9094"}'
+        values: '3600x30'
+      - series: 'flymq_tiering_stranger{job="flymq", instance="c:9094"}'
+        values: '1x30'
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: FlyMQUploadsBehind
+        exp_alerts: []
+      - eval_time: 25m
+        alertname: FlyMQUploadsBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", topic: orders }
+            exp_annotations:
+              summary: "Records of orders at a:9094 have waited 1h 25m 0s for their upload"
+              description: "They stay on the disks, and a restore from the bucket would lack them. Runbook: see whether the bucket fails, or is slower than the producers."
+              runbook_url: "/user/runbooks.md#flymquploadsbehind"
+
+  # FlyMQTieredObjectLost: an object that is gone; one that was mended long ago.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_tiering_bad_objects_total{job="flymq", instance="a:9094"}'
+        values: '0x10 2x10'
+      - series: 'flymq_tiering_bad_objects_total{job="flymq", instance="b:9094"}'
+        values: '7x20'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: FlyMQTieredObjectLost
+        exp_alerts: []
+      - eval_time: 12m
+        alertname: FlyMQTieredObjectLost
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "FlyMQ at a:9094 has found a missing or damaged object in its bucket"
+              description: "Consumers stop at its records. Runbook: the broker's log names the object; bring it back from the bucket's versions or its replica."
+              runbook_url: "/user/runbooks.md#flymqtieredobjectlost"
+
+  # FlyMQTieringStopped: the controller of a stopped cluster; another of its nodes; a cluster that works.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_tiering_stranger{job="flymq", instance="a:9094"}'
+        values: '0x5 1x10'
+      - series: 'flymq_cluster_leader{job="flymq", instance="a:9094"}'
+        values: '1x15'
+      - series: 'flymq_tiering_stranger{job="flymq", instance="b:9094"}'
+        values: '0x5 1x10'
+      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094"}'
+        values: '0x15'
+      - series: 'flymq_tiering_stranger{job="flymq", instance="c:9094"}'
+        values: '0x15'
+      - series: 'flymq_cluster_leader{job="flymq", instance="c:9094"}'
+        values: '1x15'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: FlyMQTieringStopped
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: FlyMQTieringStopped
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "Another cluster's catalog stops the tiering of FlyMQ at a:9094"
+              description: "Uploads and retention of tiered topics stop, so the disks fill up. Runbook: stop the other cluster, and see flymq-cli tiering adopt --dry-run."
+              runbook_url: "/user/runbooks.md#flymqtieringstopped"
 
   # FlyMQLoginsFail: a program with an old password; a person who mistypes.
   - interval: 1m

@@ -30,7 +30,14 @@ public sealed class TieringSectionTests : IDisposable
     public async Task A_leader_tells_what_the_bucket_has_what_waits_for_it_and_what_has_failed()
     {
         var (id, time, logger) = (new TopicIdPartition(Guid.NewGuid(), 0), TimeProvider.System, NullLogger.Instance);
-        var image = ImageWith(id);
+        var image = ImageWith(id) with
+        {
+            Tiers = new()
+            {
+                Stranger = new(9, Guid.NewGuid()),
+                CatalogAtMs = time.GetUtcNow().AddDays(-1).ToUnixTimeMilliseconds(),
+            },
+        };
         var options = new LogStoreOptions { DataDir = _folder.FullName, MinFreeBytes = 0 };
         await using var logs = LogStore.Open(OsFiles.Instance, options, _ => new LogConfig(), time, logger);
         await logs.CreateAsync(id, "orders", new LogConfig());
@@ -65,8 +72,18 @@ public sealed class TieringSectionTests : IDisposable
             new ConfigResolver(1, new Dictionary<string, string>()).TopicConfig(image, topic)
         );
         tiers.Logs()[0].LagMs = 2500;
-        tiers.Parts.Events.Failed(TierWork.Catalog, new IOException());
+        tiers.Parts.Events.Failed(TierWork.Catalog, new ObjectStoreException(ObjectFault.Missing, ""));
 
+        var lines = await LinesAsync(tiers, image, partitions);
+
+        var age = Assert.Single(lines, line =>
+            line.StartsWith("flymq_tiering_catalog_age_seconds ", StringComparison.Ordinal)
+        );
+        Assert.InRange(
+            double.Parse(age.Split(' ')[1], System.Globalization.CultureInfo.InvariantCulture),
+            86_400,
+            90_000
+        );
         Assert.Equal(
             [
                 """flymq_tiering_remote_bytes{topic="orders"} 4711""",
@@ -77,8 +94,12 @@ public sealed class TieringSectionTests : IDisposable
                 """flymq_tiering_failures_total{work="catalog"} 1""",
                 """flymq_tiering_failures_total{work="sweep"} 0""",
                 "flymq_tiering_cache_bytes 0",
+                "flymq_tiering_bad_objects_total 1",
+                age,
+                "flymq_tiering_stranger 1",
+                "flymq_tiering_max_lag_seconds 3600",
             ],
-            await LinesAsync(tiers, image, partitions)
+            lines
         );
     }
 

@@ -34,8 +34,29 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
         MetricType.Gauge,
         "Memory of what readers have downloaded"
     );
+    private static readonly MetricFamily BadObjects = new(
+        "flymq_tiering_bad_objects_total",
+        MetricType.Counter,
+        "Failures in which an object of the bucket was missing or damaged"
+    );
+    private static readonly MetricFamily CatalogAge = new(
+        "flymq_tiering_catalog_age_seconds",
+        MetricType.Gauge,
+        "Age of the newest copy of the metadata in the bucket"
+    );
+    private static readonly MetricFamily Stranger = new(
+        "flymq_tiering_stranger",
+        MetricType.Gauge,
+        "1 while the catalog of another cluster with this id stops tiering"
+    );
+    private static readonly MetricFamily MaxLag = new(
+        "flymq_tiering_max_lag_seconds",
+        MetricType.Gauge,
+        "Time after which records of an open segment are uploaded"
+    );
 
-    public IReadOnlyList<MetricFamily> Families => [RemoteBytes, LagBytes, LagSeconds, Failures, CacheBytes];
+    public IReadOnlyList<MetricFamily> Families =>
+        [RemoteBytes, LagBytes, LagSeconds, Failures, CacheBytes, BadObjects, CatalogAge, Stranger, MaxLag];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -61,6 +82,16 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
         }
 
         page.One(CacheBytes, tiers.Cache.Bytes);
+        page.One(BadObjects, tiers.Parts.Events.BadObjects);
+        var known = tiers.Parts.Image().Tiers;
+        if (known is { CatalogAtMs: > 0 })
+        {
+            var ageMs = tiers.Parts.Time.GetUtcNow().ToUnixTimeMilliseconds() - known.CatalogAtMs;
+            page.One(CatalogAge, Math.Max(0, ageMs) / 1000.0);
+        }
+
+        page.One(Stranger, known?.Stranger is null ? 0 : 1);
+        page.One(MaxLag, tiers.Parts.Options.MaxLagMs / 1000.0);
 
         async ValueTask ByTopicAsync(MetricFamily family, Func<IEnumerable<TieredLog>, double> value)
         {
