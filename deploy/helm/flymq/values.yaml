@@ -14,6 +14,21 @@ existingSecret: ""
 # and to the schema registry with https.
 tlsSecret: ""
 
+# The bucket of tiered storage. Further keys go into config.tiering.
+tiering:
+  bucket: ""
+  # The region for AWS, or the endpoint of another store.
+  region: ""
+  endpoint: ""
+  # A Secret with the keys access-key-id and secret-access-key.
+  existingSecret: ""
+  # True takes the role of the pod or its machine instead.
+  platformCredentials: false
+
+# With annotations, such as eks.amazonaws.com/role-arn, the nodes get a ServiceAccount of their own.
+serviceAccount:
+  annotations: {}
+
 # Any keys of flymq.json. They beat the chart's own.
 config: {}
 extraEnv: []

@@ -85,6 +85,89 @@ public sealed class ChartTests
     }
 
     [Fact]
+    public async Task The_key_of_a_bucket_comes_from_a_Secret()
+    {
+        var chart = await RenderedChart.OfAsync(
+            "tiering.bucket=records,tiering.endpoint=https://minio:9000,tiering.existingSecret=s3"
+        );
+
+        Assert.Equal(
+            [
+                "BUCKET records",
+                "ENDPOINT https://minio:9000",
+                "ACCESS_KEY_ID s3/access-key-id",
+                "SECRET_ACCESS_KEY s3/secret-access-key",
+            ],
+            from YamlMappingNode variable in (YamlSequenceNode)chart.Container["env"]
+            where $"{variable["name"]}".StartsWith("FLYMQ_TIERING_S3_", StringComparison.Ordinal)
+            let secret = variable.Children.TryGetValue("valueFrom", out var source) ? source["secretKeyRef"] : null
+            select $"{$"{variable["name"]}"[17..]} {(secret is null ? variable["value"] : $"{secret["name"]}/{secret["key"]}")}"
+        );
+        Assert.DoesNotContain(
+            "serviceAccountName",
+            ((YamlMappingNode)chart.Set["template"]["spec"]).Children.Keys.Select(key => $"{key}")
+        );
+    }
+
+    [Fact]
+    public async Task The_role_of_a_bucket_comes_with_the_nodes_own_service_account()
+    {
+        var chart = await RenderedChart.OfAsync(
+            "tiering.bucket=records,tiering.region=eu-central-1,tiering.platformCredentials=true",
+            @"serviceAccount.annotations.eks\.amazonaws\.com/role-arn=arn:aws:iam::1:role/flymq"
+        );
+
+        var account = chart["ServiceAccount", (string?)chart.Set["template"]["spec"]["serviceAccountName"]];
+        Assert.Equal(
+            "arn:aws:iam::1:role/flymq",
+            (string?)account["metadata"]["annotations"]["eks.amazonaws.com/role-arn"]
+        );
+        var bucket = BucketOf(chart.VariablesOf(0));
+        Assert.Equal(("records", "eu-central-1", true), (bucket.Name, bucket.Region, bucket.UsesPlatformCredentials));
+    }
+
+    [Theory]
+    [InlineData("tiering.existingSecret=s3", "needs tiering.region or")]
+    [InlineData("tiering.region=r", "needs either")]
+    [InlineData("tiering.region=r,tiering.existingSecret=s3,tiering.platformCredentials=true", "needs either")]
+    public async Task A_bucket_needs_its_place_and_one_kind_of_credentials(string values, string refusal) =>
+        Assert.Contains(
+            refusal,
+            (await RenderedChart.HelmAsync("template flymq", "tiering.bucket=records", values)).Error,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void The_compose_file_has_a_bucket_only_if_its_environment_names_one()
+    {
+        var file = RenderedChart.Parse(File.ReadAllText(Path.Combine(Repository.Root, "deploy/compose/compose.yaml")));
+        var passedOn = ((YamlMappingNode)file[0]["x-settings"])
+            .Where(setting => $"{setting.Value}" == $"${{{setting.Key}:-}}")
+            .ToDictionary(setting => $"{setting.Key}", _ => "");
+        Assert.Null(BucketOf(passedOn).Name);
+
+        foreach (var key in (string[])["BUCKET", "REGION", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"])
+        {
+            Assert.Contains($"FLYMQ_TIERING_S3_{key}", passedOn);
+            passedOn[$"FLYMQ_TIERING_S3_{key}"] = "given";
+        }
+
+        Assert.True(BucketOf(passedOn) is { Name: "given", SecretAccessKey: "given", Endpoint: null });
+    }
+
+    private static Tiering.BucketOptions BucketOf(Dictionary<string, string> variables)
+    {
+        var ofBucket = variables.Where(each => each.Key.StartsWith("FLYMQ_TIERING_", StringComparison.Ordinal));
+        var config = Hosting.Options.OptionsLoader.Load(
+            new Dictionary<string, string>(),
+            ofBucket.ToDictionary(),
+            file: null
+        );
+        Assert.Empty(config.Problems);
+        return config.Options!.Bucket;
+    }
+
+    [Fact]
     public async Task Secrets_and_keys_of_the_operator_reach_the_pods()
     {
         var chart = await RenderedChart.OfAsync(

@@ -25,12 +25,16 @@ labels:
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
-{{/* The next three have defaults of their own, because "helm upgrade --reuse-values" ignores new ones in values.yaml. */}}
+{{/* The next four have defaults of their own, because "helm upgrade --reuse-values" ignores new ones in values.yaml. */}}
 
 {{/* The number of the voter to recover from; empty if there is none. */}}
 {{- define "flymq.survivor" -}}
 {{- $node := dig "node" -1 (.Values.recover | default dict) | int }}
 {{- if ge $node 0 }}{{ $node }}{{ end }}
+{{- end }}
+
+{{- define "flymq.accountAnnotations" -}}
+{{- with dig "annotations" dict (.Values.serviceAccount | default dict) }}{{ toYaml . }}{{ end }}
 {{- end }}
 
 {{- define "flymq.rolls" -}}

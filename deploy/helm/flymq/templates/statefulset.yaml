@@ -33,6 +33,9 @@ spec:
       # Else the service "flymq" would add variables such as FLYMQ_PORT.
       enableServiceLinks: false
       automountServiceAccountToken: false
+      {{- if include "flymq.accountAnnotations" . }}
+      serviceAccountName: {{ include "flymq.name" . }}
+      {{- end }}
       # More than shutdown.timeout_ms.
       terminationGracePeriodSeconds: 45
       {{- include "flymq.pod" . | nindent 6 }}
@@ -85,6 +88,30 @@ spec:
             {{- if not (or (hasKey ($.Values.config.schemas | default dict) $key) (hasKey $.Values.config (print "schemas." $key))) }}
             - name: FLYMQ_SCHEMAS_{{ upper $key }}
               value: {{ quote $value }}
+            {{- end }}
+            {{- end }}
+            {{- $tiering := .Values.tiering | default dict }}
+            {{- if $tiering.bucket }}
+            {{- if not (or $tiering.region $tiering.endpoint) }}
+            {{- fail "tiering.bucket needs tiering.region or tiering.endpoint" }}
+            {{- end }}
+            {{- if eq (empty $tiering.existingSecret) (empty $tiering.platformCredentials) }}
+            {{- fail "tiering.bucket needs either tiering.existingSecret or tiering.platformCredentials" }}
+            {{- end }}
+            {{- range $key := list "bucket" "region" "endpoint" "platformCredentials" }}
+            {{- with get $tiering $key }}
+            - name: FLYMQ_TIERING_S3_{{ snakecase $key | upper }}
+              value: {{ quote . }}
+            {{- end }}
+            {{- end }}
+            {{- if $tiering.existingSecret }}
+            {{- range list "access-key-id" "secret-access-key" }}
+            - name: FLYMQ_TIERING_S3_{{ replace "-" "_" . | upper }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ quote $tiering.existingSecret }}
+                  key: {{ . }}
+            {{- end }}
             {{- end }}
             {{- end }}
             {{- with .Values.extraEnv }}

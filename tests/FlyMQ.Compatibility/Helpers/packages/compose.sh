@@ -14,7 +14,7 @@ docker() {
     ip link add name "node$id" up master lan type veth peer name eth0 netns $network
     nsenter --net=$network sh -c "ip address add 10.89.0.$id/24 dev eth0 && ip link set eth0 up"
     mapfile -t variables < <(jq -r --arg node "flymq-$id" \
-      '.[$node].environment | to_entries[] | "\(.key)=\(.value | sub("[$]{(?<name>\\w+).*}"; env[.name]))"' /tmp/services.json)
+      '.[$node].environment | to_entries[] | "\(.key)=\(.value | sub("[$]{(?<name>\\w+).*}"; env[.name] // ""))"' /tmp/services.json)
     nsenter --net=$network env "${variables[@]}" bash -c "in_container flymq-$id" > "/tmp/flymq-$id.log" 2>&1 &
   done
 }
