@@ -87,6 +87,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private readonly Canary? _canary;
     private volatile IReadOnlyList<GroupFigures>? _groupsAtStop;
     private volatile TierServices? _tiering;
+    private volatile MirrorServices? _mirroring;
     private bool _stopped;
 
     public KafkaBroker(BrokerParts parts)
@@ -98,6 +99,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             parts.NodeId, parts.Metadata, parts.Logs, _partitions, parts.Configs, parts.Producers, parts.Time, parts.Loggers, parts.Failed)
         {
             StartTiering = () => (_tiering = NewTiering(parts)).Tiers,
+            MirrorsChanged = () => (_mirroring ??= NewMirroring(parts)).OnChanged(),
         };
         _readers = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets), Trails = new FetchTrails(parts.Work.FirstOffsets) } };
         var groupMetrics = parts.Nodes is null ? _readers : new GroupMetrics(_partitions.Traffic);
@@ -111,6 +113,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _lost = new LostRecords(_partitions, _readers, _cluster is null ? _groups.FiguresAsync : _cluster.Positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents);
         _local.LeadershipChanged += _groups.OnLeadershipChanged;
         _local.LeadershipChanged += _transactions.Coordinator.OnLeadershipChanged;
+        _local.LeadershipChanged += (_, _) => _mirroring?.OnChanged();
         _local.TopicDeleted += _groups.OnTopicDeleted;
         Telemetry = new ClientTelemetry(parts.Metadata, parts.Telemetry, parts.NodeId, parts.ClientMetrics, _heavy, parts.Time, Guid.NewGuid, parts.Loggers);
         _memory = new ConnectionMemory(parts.Network, parts.Work, parts.Guard);
@@ -164,6 +167,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Null until the cluster tiers a topic.</summary>
     internal TierServices? Tiering => _tiering;
+
+    /// <summary>Null until the cluster has a mirror.</summary>
+    internal MirrorServices? Mirroring => _mirroring;
 
     internal TransactionMemory TransactionMemory => _transactions.Coordinator.Memory;
 
@@ -341,6 +347,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         await Task.WhenAny(drained, Task.Delay(AppendsInFlight, _parts.Time, cancellation)).ConfigureAwait(false);
         await _arrivals.DisposeAsync().ConfigureAwait(false);
         await _local.DisposeAsync().ConfigureAwait(false);
+        await EndMirroringAsync().ConfigureAwait(false);
         await EndTieringAsync().ConfigureAwait(false);
         await canaryEnded.ConfigureAwait(false);
         await drained.ConfigureAwait(false);
@@ -364,6 +371,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             await _groups.DisposeAsync().ConfigureAwait(false);
             await _arrivals.DisposeAsync().ConfigureAwait(false);
             await _local.DisposeAsync().ConfigureAwait(false);
+            await EndMirroringAsync().ConfigureAwait(false);
             await EndTieringAsync().ConfigureAwait(false);
         }
 
@@ -390,6 +398,12 @@ public sealed class KafkaBroker : IAsyncDisposable
         parts.Failed);
 
     private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private MirrorServices NewMirroring(BrokerParts parts) => new(
+        new MirrorParts(parts.Metadata, _partitions, parts.Logs, parts.SourceSeal, parts.Work, parts.Guard, _memory.Threads.FileReaders, parts.Time, new MirrorEvents(parts.Loggers.CreateLogger("FlyMQ.Mirrors"))),
+        parts.Failed);
+
+    private ValueTask EndMirroringAsync() => _mirroring?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private Task EndCanaryAsync() => _canary?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 

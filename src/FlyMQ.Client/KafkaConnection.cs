@@ -28,20 +28,37 @@ public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswe
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
+        var answer = await ReceiveAsync(request, version, NewMemory, cancellation).ConfigureAwait(false);
+        return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
+
+        ValueTask<Memory<byte>> NewMemory(int size, CancellationToken _) =>
+            size <= maxAnswerBytes ? new(new byte[size]) : throw WrongSize(TRequest.Api, size);
+    }
+
+    /// <summary>Returns the answer's frame without its size, in memory of the caller.</summary>
+    internal async Task<Memory<byte>> ReceiveAsync<TRequest, TResponse>(
+        IRequestMessage<TRequest, TResponse> request,
+        short version,
+        Func<int, CancellationToken, ValueTask<Memory<byte>>> memoryFor,
+        CancellationToken cancellation
+    )
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse>
+    {
         var frame = new ArrayBufferWriter<byte>();
         Frame.WriteRequest(frame, version, correlationId: 0, clientId, request);
         try
         {
             await stream.WriteAsync(frame.WrittenMemory, cancellation).ConfigureAwait(false);
-            var prefix = await ReadAsync(Frame.SizePrefix, cancellation).ConfigureAwait(false);
+            var prefix = new byte[Frame.SizePrefix];
+            await stream.ReadExactlyAsync(prefix, cancellation).ConfigureAwait(false);
             var size = BinaryPrimitives.ReadInt32BigEndian(prefix);
-            if (size <= 0 || size > maxAnswerBytes)
-            {
-                throw new IOException($"The answer to {TRequest.Api.Name} announces {size} bytes.");
-            }
-
-            var answer = await ReadAsync(size, cancellation).ConfigureAwait(false);
-            return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
+            var answer =
+                size > 0
+                    ? await memoryFor(size, cancellation).ConfigureAwait(false)
+                    : throw WrongSize(TRequest.Api, size);
+            await stream.ReadExactlyAsync(answer, cancellation).ConfigureAwait(false);
+            return answer;
         }
         catch (Exception e) when (e is OperationCanceledException or EndOfStreamException)
         {
@@ -49,10 +66,6 @@ public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswe
         }
     }
 
-    private async Task<byte[]> ReadAsync(int count, CancellationToken cancellation)
-    {
-        var bytes = new byte[count];
-        await stream.ReadExactlyAsync(bytes, cancellation).ConfigureAwait(false);
-        return bytes;
-    }
+    private static IOException WrongSize(ApiDescription api, int size) =>
+        new($"The answer to {api.Name} announces {size} bytes.");
 }

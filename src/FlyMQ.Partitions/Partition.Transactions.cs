@@ -167,6 +167,11 @@ public sealed partial class Partition
     /// <summary>Under the lock.</summary>
     private AppendOutcome AppendMarker(TransactionMarker marker, byte[] batch, ProducerStates producers, long nowMs)
     {
+        if (_mirror is { Refusal.Message: var message })
+        {
+            return Refused(ErrorCode.PolicyViolation, message);
+        }
+
         if (_replicas.InSync < Math.Min(_rules.MinInSyncReplicas, _replicas.Assigned))
         {
             return Refused(ErrorCode.NotEnoughReplicas, "Too few replicas are in sync.");

@@ -4,6 +4,7 @@ using FlyMQ.Files;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Producers;
 using FlyMQ.Partitions.Reading;
 using FlyMQ.Partitions.Replication;
@@ -45,6 +46,7 @@ public sealed partial class Partition : ILogListener
     private volatile PartitionRules _rules;
     private volatile ReplicaCounts _replicas = ReplicaCounts.Single;
     private volatile IRemoteLog? _remote;
+    private volatile MirrorMark? _mirror;
 
     // Under the lock.
     private readonly ProducerKeeper _producers;
@@ -155,6 +157,22 @@ public sealed partial class Partition : ILogListener
         }
     }
 
+    /// <summary>Null unless a mirror writes the partition. Set before each change of role. No copied batch follows a mark that ends the copying.</summary>
+    internal MirrorMark? Mirror
+    {
+        get => _mirror;
+        set
+        {
+            if (value != _mirror)
+            {
+                lock (_gate)
+                {
+                    _mirror = value;
+                }
+            }
+        }
+    }
+
     LocalRetention? ILogListener.LocalRetention => _remote?.LocalRetention;
 
     /// <summary>Odd while the log is being cut. A reader above the high watermark compares it before and after.</summary>
@@ -224,6 +242,7 @@ public sealed partial class Partition : ILogListener
 
             _flushed = Offset.Max(_flushed, Log.FlushedOffset);
             (_leader ??= new LeaderRole(this, epoch) { DeletedBelow = Offset.Min(_remote?.Bounds.Start ?? Offset.Zero, Log.EndOffset) }).BeginEpoch(epoch, assignment);
+            MirrorAppends.TryAbortOpen(this, epoch);
             producers = _producers.States!.Count;
             Publish(epoch);
         }
@@ -281,6 +300,11 @@ public sealed partial class Partition : ILogListener
         if (!_view.IsLeader)
         {
             return NotLeader();
+        }
+
+        if (_mirror?.Refusal is var (error, message))
+        {
+            return Refused(error, message);
         }
 
         var rules = _rules;
@@ -588,6 +612,9 @@ public sealed partial class Partition : ILogListener
     /// <summary>For a follower, whose change is nothing to other replicas.</summary>
     internal void NotifyReaders() => _watchers.Notify(this);
 
+    /// <summary>For records that are appended and not yet committed.</summary>
+    internal void NotifyReplicas() => _replicaWatchers?.Notify(this);
+
     internal void Notify()
     {
         _watchers.Notify(this);
@@ -797,6 +824,7 @@ public sealed partial class Partition : ILogListener
     {
         _ when !_view.IsLeader => ErrorCode.NotLeaderOrFollower,
         _ when _fenceReason is not null => ErrorCode.KafkaStorageError,
+        _ when _mirror is not null && origin == AppendOrigin.Client => ErrorCode.PolicyViolation,
         _ when _rules is { Compact: true, Delete: false } && origin == AppendOrigin.Client => ErrorCode.PolicyViolation,
         // KIP-207: the former leader may have committed these records. Clients ask again after this error.
         _ when start > _view.HighWatermark && start <= _view.EpochStartOffset => ErrorCode.LeaderNotAvailable,

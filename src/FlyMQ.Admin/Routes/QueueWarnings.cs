@@ -42,7 +42,10 @@ internal static class QueueWarnings
         const string enable = $"{ShareConfigs.TakesDeadLetters}=true";
         var (next, commands) = kind switch
         {
-            LetterObstacle.Name => ($"Give the group another {ShareConfigs.DeadLetterTopic}.", Array.Empty<string>()),
+            LetterObstacle.Name or LetterObstacle.Mirrored => (
+                $"Give the group another {ShareConfigs.DeadLetterTopic}.",
+                Array.Empty<string>()
+            ),
             LetterObstacle.Missing => ("Create the topic.", Topics("create", enable)),
             LetterObstacle.NotEnabled => ("Set that key of the topic.", Topics("alter", enable)),
             _ => ("Set that key of the topic, or name another topic.", Topics("alter", "cleanup.policy=delete")),

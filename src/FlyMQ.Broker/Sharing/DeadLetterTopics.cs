@@ -11,6 +11,7 @@ internal enum LetterObstacle
     Missing,
     NotEnabled,
     Compacted,
+    Mirrored,
 }
 
 /// <summary>Decides whether a topic takes dead letters (KIP-1191). Pure.</summary>
@@ -33,6 +34,10 @@ internal static class DeadLetterTopics
             ),
             _ when !TopicNames.IsValid(name) => (LetterObstacle.Name, "No topic can have that name."),
             null or { IsInternal: true } => (LetterObstacle.Missing, "There is no such topic."),
+            { Mirror.Mirror: var mirror } => (
+                LetterObstacle.Mirrored,
+                $"It is a copy that the mirror '{mirror}' writes."
+            ),
             var topic when topic.Configs.GetValueOrDefault(ShareConfigs.TakesDeadLetters) != "true" => (
                 LetterObstacle.NotEnabled,
                 $"It needs {ShareConfigs.TakesDeadLetters}=true."

@@ -96,6 +96,9 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     /// <summary>Called once, on its loop, when the cluster first tiers a topic.</summary>
     public Func<NodeTiers>? StartTiering { get; init; }
 
+    /// <summary>Called on its loop after each change, while the cluster has a mirror or has just had one.</summary>
+    public Action? MirrorsChanged { get; init; }
+
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }
 
@@ -284,6 +287,11 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             {
                 Configure(_image.TopicOrNull(ofTopic.Key), ofTopic);
             }
+        }
+
+        if (!change.Before.Mirrors.IsEmpty || !_image.Mirrors.IsEmpty)
+        {
+            MirrorsChanged?.Invoke();
         }
 
         _progress.Reached(change.After.Version);
@@ -525,6 +533,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             ProducerFigures = _partitions.ProducerFigures,
             ProducerRoom = _partitions.ProducerRoom,
             Deleted = _partitions.Deleted,
+            Mirror = ReplicaAssignments.MirrorMarkOf(topic, log.Id.Partition),
         };
         _tiers?.Configure(partition, topic, config);
         // Only now, because the partition says whether retention applies.
@@ -595,6 +604,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             if (topic is not null)
             {
                 _tiers?.Configure(partition, topic, config);
+                partition.Mirror = ReplicaAssignments.MirrorMarkOf(topic, partition.Id.Partition);
             }
 
             partition.Rules = rules;

@@ -1,4 +1,5 @@
 using FlyMQ.Metadata;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Records;
 
@@ -7,6 +8,10 @@ namespace FlyMQ.Broker.Topics;
 /// <summary>Tells a replica what the image says of its partition.</summary>
 internal static class ReplicaAssignments
 {
+    /// <returns>Null unless a mirror writes the partition.</returns>
+    public static MirrorMark? MirrorMarkOf(TopicImage topic, int partition) =>
+        topic.Mirror is { } mark && !mark[partition].IsPromoted ? new MirrorMark(mark.Mirror, mark.IsPromoting) : null;
+
     /// <param name="balancesLeaders">The controller gives preferred replicas their leaderships back.</param>
     public static ReplicaAssignment Of(int nodeId, ClusterImage image, PartitionImage state, bool balancesLeaders) =>
         new(nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible)

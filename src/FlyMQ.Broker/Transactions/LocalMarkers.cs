@@ -2,6 +2,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -40,11 +41,28 @@ internal sealed class LocalMarkers(PartitionSet partitions, GroupCoordinator gro
                 return ErrorCode.InvalidTopicException;
             default:
                 var outcome = partition.AppendMarker(marker);
+                if (outcome.Error == ErrorCode.PolicyViolation && !MirroredProducers.Contains(marker.ProducerId))
+                {
+                    return await PassOverMirroredAsync(partition.Id, abandoned).ConfigureAwait(false);
+                }
+
                 return outcome.Error != ErrorCode.None
                     ? outcome.Error
                     : await partition
                         .WaitForAsync(outcome.Required, outcome.LeaderEpoch, CommitTimeoutMs, abandoned)
                         .ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// A mirrored partition has refused the transaction's records, and has no offset for its marker. But this node's image
+    /// may be behind, and a later leader may have taken records after a promotion.
+    /// </summary>
+    private async Task<ErrorCode> PassOverMirroredAsync(TopicIdPartition id, CancellationToken abandoned)
+    {
+        await metadata.ReadBarrierAsync(abandoned).ConfigureAwait(false);
+        return metadata.Image.TopicOrNull(id.TopicId)?.Mirror?[id.Partition] is { IsPromoted: false }
+            ? ErrorCode.None
+            : ErrorCode.NotLeaderOrFollower;
     }
 }

@@ -100,19 +100,60 @@ internal sealed class BrokerConnection : IDisposable
     }
 
     /// <summary>Like <see cref="AskAsync"/>, for the requests of a login itself.</summary>
-    public async Task<TResponse> ExchangeAsync<TRequest, TResponse>(
+    public Task<TResponse> ExchangeAsync<TRequest, TResponse>(
         IRequestMessage<TRequest, TResponse> request,
         CancellationToken cancellation,
         int waitMs = 0
     )
         where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse> =>
+        InTimeAsync(
+            TRequest.Api,
+            limit => _kafka.AskAsync(request, VersionOf(TRequest.Api), limit),
+            waitMs,
+            cancellation
+        );
+
+    /// <summary>Like <see cref="AskAsync"/> in a chosen version, but returns the answer's frame without its size.</summary>
+    /// <param name="memoryFor">Gives the memory for a frame of a size, or refuses it with an <see cref="IOException"/>.</param>
+    public async Task<Memory<byte>> ReceiveAsync<TRequest, TResponse>(
+        IRequestMessage<TRequest, TResponse> request,
+        short version,
+        Func<int, CancellationToken, ValueTask<Memory<byte>>> memoryFor,
+        int waitMs,
+        CancellationToken cancellation
+    )
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
+    {
+        if (Environment.TickCount64 >= _nextLoginMs)
+        {
+            await LogInAsync(cancellation).ConfigureAwait(false);
+        }
+
+        return await InTimeAsync(
+                TRequest.Api,
+                limit => _kafka.ReceiveAsync(request, version, memoryFor, limit),
+                waitMs,
+                cancellation
+            )
+            .ConfigureAwait(false);
+    }
+
+    public void Dispose() => _stream.Dispose();
+
+    private async Task<T> InTimeAsync<T>(
+        ApiDescription api,
+        Func<CancellationToken, Task<T>> exchange,
+        int waitMs,
+        CancellationToken cancellation
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(_settings.Timeout + TimeSpan.FromMilliseconds(waitMs));
         try
         {
-            var answer = await _kafka.AskAsync(request, VersionOf(TRequest.Api), limit.Token).ConfigureAwait(false);
+            var answer = await exchange(limit.Token).ConfigureAwait(false);
             _answers += _answers < int.MaxValue ? 1 : 0;
             return answer;
         }
@@ -121,14 +162,12 @@ internal sealed class BrokerConnection : IDisposable
             cancellation.ThrowIfCancellationRequested();
             throw new IOException(
                 limit.IsCancellationRequested
-                    ? $"{Address} has not answered {TRequest.Api.Name} in time."
+                    ? $"{Address} has not answered {api.Name} in time."
                     : $"The connection to {Address} has failed. {e.Message}{Hint}",
                 e
             );
         }
     }
-
-    public void Dispose() => _stream.Dispose();
 
     private static async Task<Stream> ConnectAsync(
         BrokerAddress address,

@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -99,6 +100,11 @@ internal static class AppendRules
         if (fault != RecordBatchFault.None)
         {
             return AppendVerdict.Refuse(fault);
+        }
+
+        if (MirroredProducers.Contains(header.ProducerId))
+        {
+            return AppendVerdict.Refuse(ErrorCode.InvalidRecord, "Producer ids from 2^62 on belong to the sources of mirrors.");
         }
 
         if (header.IsTransactional && options.Transaction is null)

@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -139,6 +140,20 @@ internal sealed partial class ProducerStates
         Transactions?.CommitWithoutMarker(producerId);
         _states.GetValueOrDefault(producerId)?.LeaveTransaction();
     }
+
+    /// <summary>The markers that abort the open transactions of a mirror's source, the oldest first.</summary>
+    public List<TransactionMarker> AbortsOfMirrored() =>
+        [
+            .. (Transactions?.AllOpen ?? [])
+                .Where(open => MirroredProducers.Contains(open.ProducerId))
+                .OrderBy(open => open.FirstOffset)
+                .Select(open => new TransactionMarker(
+                    open.ProducerId,
+                    _states.GetValueOrDefault(open.ProducerId)?.Epoch ?? 0,
+                    Commits: false,
+                    CoordinatorEpoch: 0
+                )),
+        ];
 
     private static ProducerVerdict Invalid(string message) =>
         ProducerVerdict.Reject(ErrorCode.InvalidTxnState, message);

@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -194,7 +195,9 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
             SetCounted(true);
         }
 
-        if (!batch.HasProducerId)
+        // A source's producer never sends a batch here, so it is remembered only while its transaction is open.
+        var isMirrored = MirroredProducers.Contains(batch.ProducerId);
+        if (!batch.HasProducerId || (isMirrored && !batch.IsTransactional))
         {
             return;
         }
@@ -216,6 +219,11 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
         if (batch.IsTransactional)
         {
             ApplyToTransactions(batch, baseOffset, nowMs, marker, guard);
+        }
+
+        if (isMirrored && !state.IsInTransaction)
+        {
+            Forget(state);
         }
     }
 
@@ -414,7 +422,7 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
         Charge(state, -1, isSure: Count <= options.SureProducers);
         _states.Remove(state.ProducerId);
         _states.ShrinkIfSparse();
-        _forgottenSinceSnapshot += state.IsAwaited ? 0 : 1;
+        _forgottenSinceSnapshot += state.IsAwaited || MirroredProducers.Contains(state.ProducerId) ? 0 : 1;
         _snapshotEntries -= state.SnapshotEntries;
         Unlink(state);
     }

@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Records;
 
 namespace FlyMQ.Partitions.Transactions;
@@ -47,7 +48,7 @@ internal static class LostMarkers
             if (
                 log.GapsBelow == Offset.Zero
                 || !HasAllCommitted(partition)
-                || partition.ProducerKeeper.States?.Transactions?.AllOpen.MinBy(EndOf) is not { } open
+                || partition.ProducerKeeper.States?.Transactions?.AllOpen.Where(IsOwn).MinBy(EndOf) is not { } open
             )
             {
                 return null;
@@ -62,6 +63,9 @@ internal static class LostMarkers
             return end < log.GapsBelow && !mayBeGivenUp ? (open, end) : null;
         }
     }
+
+    // In a mirrored log the marker may still be at the source, beyond the gap.
+    private static bool IsOwn(TransactionIndex.Open open) => !MirroredProducers.Contains(open.ProducerId);
 
     private static Offset EndOf(TransactionIndex.Open open) => open.Spans.All.Max(span => span.To);
 

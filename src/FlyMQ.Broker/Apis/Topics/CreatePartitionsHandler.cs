@@ -118,6 +118,11 @@ internal sealed class CreatePartitionsHandler(IMetadataQuorum metadata, AuditedC
             return (null, ErrorCode.InvalidPartitions, $"{asked.Name} cannot have more partitions: the partition count decides where each group is stored. If it changed, groups would not find their committed offsets.");
         }
 
+        if (CreatePartitions.RefusalOfMirrored(topic) is { } mirrored)
+        {
+            return (null, ErrorCode.PolicyViolation, mirrored);
+        }
+
         var before = topic.Partitions.Length;
         if (asked.Count <= before)
         {

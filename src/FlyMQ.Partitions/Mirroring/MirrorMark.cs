@@ -1,0 +1,17 @@
+using FlyMQ.Protocol;
+
+namespace FlyMQ.Partitions.Mirroring;
+
+/// <summary>Says that a mirror writes a partition, and nobody else. Once a partition is without one, it stays so.</summary>
+/// <param name="IsPromoting">Nothing is copied any more, and producers wait for the abort markers.</param>
+internal sealed record MirrorMark(string Mirror, bool IsPromoting)
+{
+    /// <summary>Clients give up after the first of these errors, and try again after the second.</summary>
+    public (ErrorCode Error, string Message) Refusal =>
+        IsPromoting
+            ? (ErrorCode.NotLeaderOrFollower, $"The topic is being promoted from the mirror '{Mirror}'.")
+            : (
+                ErrorCode.PolicyViolation,
+                $"The topic is a copy that the mirror '{Mirror}' writes. Produce to its source, or promote it first."
+            );
+}
