@@ -9,6 +9,7 @@ using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata;
@@ -126,11 +127,15 @@ public sealed record BrokerParts
     /// <summary>Makes the bucket of tiered storage, at its first use. The broker disposes it. Null without one, and no topic can be tiered then.</summary>
     internal Func<IObjectStore>? NewObjectStore { get; init; }
 
+    internal string BucketName { get; init; } = "";
+
     /// <summary>The folder of all keys in that bucket.</summary>
     internal string ObjectPrefix { get; init; } = "";
 
     /// <summary>Null for the defaults.</summary>
     internal TieringOptions? Tiering { get; init; }
+
+    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketName, ObjectPrefix, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering"));
 
     /// <summary>Encrypts the credentials of mirrors.</summary>
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);

@@ -394,7 +394,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     private TierServices NewTiering(BrokerParts parts) => new(
         parts.Metadata,
         _local,
-        new TierSettings(parts.NodeId, parts.NewObjectStore, parts.ObjectPrefix, parts.Tiering ?? new(), parts.Producers, parts.Time, parts.Loggers.CreateLogger("FlyMQ.Tiering")),
+        _partitions,
+        _groups,
+        parts.TierSettings,
         parts.Failed);
 
     private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -55,6 +55,12 @@ public sealed record PartitionImage(
 
     public bool HasLeader => Leader != NoLeader;
 
+    /// <summary>It was restored from the bucket, and has had no leader since. Any other rise of the leader epoch raises both epochs.</summary>
+    internal bool AwaitsFirstLeader => !HasLeader && PartitionEpoch == 0 && LeaderEpoch.Value > 0;
+
+    /// <summary>This new partition as the heir of another's records. That one may have had epochs that its image does not show.</summary>
+    internal PartitionImage After(PartitionImage former) => this with { LeaderEpoch = new LeaderEpoch(former.LeaderEpoch.Value + RecoveryEpochGap) };
+
     /// <summary>Whether a replica on another broker is known to have every committed record.</summary>
     public bool HasOtherCompleteCopy(int broker) => Isr.Concat(Eligible).Any(replica => replica != broker);
 

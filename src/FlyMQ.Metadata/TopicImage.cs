@@ -19,6 +19,9 @@ public sealed record TopicImage(
     /// <summary>Null unless a mirror writes the topic.</summary>
     internal MirroredTopic? Mirror { get; init; }
 
+    /// <summary>Some of its partitions still read objects of the topic that they were restored from.</summary>
+    internal bool IsRestoring => Pointers.Any(static pointer => !pointer.Sources.IsEmpty);
+
     internal TierPointer? PointerOrNull(int partition) =>
         (uint)partition < (uint)Pointers.Length ? Pointers[partition] : null;
 

@@ -11,42 +11,83 @@ namespace FlyMQ.Tiering;
 /// One cluster's objects, by their ids. Everything that it reads is checked. Its methods throw
 /// <see cref="ObjectStoreException"/>. Any thread.
 /// </summary>
-internal sealed class Bucket(TierParts parts, ObjectKeys keys)
+/// <param name="image">Says where restored partitions find the objects that they have not copied yet.</param>
+internal sealed class Bucket(
+    Func<IObjectStore>? store,
+    ObjectKeys keys,
+    Func<ClusterImage> image,
+    CancellationToken stopping
+)
 {
+    private const int LargestFrameBytes = 1 << 30;
+
+    public Bucket(TierParts parts, ObjectKeys keys)
+        : this(parts.Store, keys, parts.Image, parts.Stopping) { }
+
     public ObjectKeys Keys => keys;
 
     private IObjectStore Store =>
-        parts.Store?.Invoke()
-        ?? throw new ObjectStoreException(ObjectFault.Refused, "This node's settings name no bucket.");
+        store?.Invoke() ?? throw new ObjectStoreException(ObjectFault.Refused, "This node's settings name no bucket.");
 
-    public Task PutAsync(string key, ReadOnlyMemory<byte> content) => Store.PutAsync(key, content, parts.Stopping);
+    /// <summary>The same objects as a catalog's image sees them.</summary>
+    public Bucket With(ClusterImage catalog) => new(store, keys, () => catalog, stopping);
 
-    public Task DeleteAsync(string key) => Store.DeleteAsync(key, parts.Stopping);
+    public Task PutAsync(string key, ReadOnlyMemory<byte> content) => Store.PutAsync(key, content, stopping);
 
-    public Task<ObjectPage> ListAsync(string prefix, string? after) => Store.ListAsync(prefix, after, parts.Stopping);
+    public Task DeleteAsync(string key) => Store.DeleteAsync(key, stopping);
+
+    public Task<ObjectPage> ListAsync(string prefix, string? after) => Store.ListAsync(prefix, after, stopping);
+
+    /// <summary>Shows the objects in the order of their keys.</summary>
+    public async Task ListAllAsync(string prefix, Action<StoredObject> found)
+    {
+        for (ObjectPage? page = null; page?.HasMore != false; )
+        {
+            page = await ListAsync(prefix, page?.Objects[^1].Key).ConfigureAwait(false);
+            foreach (var stored in page.Objects)
+            {
+                found(stored);
+            }
+        }
+    }
+
+    /// <summary>By shard.</summary>
+    public async Task<Dictionary<int, (GroupsId Id, long Bytes)>> NewestGroupsAsync()
+    {
+        Dictionary<int, (GroupsId, long)> newest = [];
+        await ListAllAsync(keys.Groups, stored =>
+            {
+                if (keys.GroupsOrNull(stored.Key) is { } id)
+                {
+                    newest[id.Shard] = (id, stored.Bytes);
+                }
+            })
+            .ConfigureAwait(false);
+        return newest;
+    }
+
+    /// <summary>Copies an object of a restored partition from the first of its sources that has it.</summary>
+    public Task CopyAsync(
+        TopicIdPartition partition,
+        TierPointer pointer,
+        Offset offset,
+        ObjectId id,
+        ObjectKind kind
+    ) => FirstFoundAsync([.. pointer.Sources.Select(source => KeyIn(source, partition, offset, id, kind))], async key =>
+        {
+            await Store.CopyAsync(key, keys.Of(partition, offset, id, kind), stopping).ConfigureAwait(false);
+            return key;
+        });
+
+    /// <param name="size">As a listing has it.</param>
+    public Task<(ClusterImage Image, ImmutableArray<byte> SealedUsers)> GetCatalogAsync(ObjectId id, long size) =>
+        GetFramedAsync(keys.Of(id), id, ObjectKind.Catalog, size, CatalogFormat.Read);
+
+    public Task<ImmutableArray<SavedGroup>> GetGroupsAsync(GroupsId groups, long size) =>
+        GetFramedAsync(keys.Of(groups), groups.Id, ObjectKind.Groups, size, SavedGroup.ReadAll);
 
     /// <summary>Fails unless the bucket has a catalog.</summary>
     public Task FindAsync(ObjectId catalog) => GetAsync(keys.Of(catalog), 0, 1);
-
-    /// <param name="size">As a listing has it.</param>
-    public async Task<ClusterImage> GetCatalogAsync(ObjectId id, long size)
-    {
-        var key = keys.Of(id);
-        if (size <= 0 || size > Array.MaxLength)
-        {
-            throw Damaged(key, $"it has {size} bytes");
-        }
-
-        var bytes = await GetAsync(key, 0, (int)size).ConfigureAwait(false);
-        try
-        {
-            return CatalogFormat.Decode(id, bytes);
-        }
-        catch (MetadataFormatException e)
-        {
-            throw Damaged(key, e.Message);
-        }
-    }
 
     public Task<Manifest> GetManifestAsync(TopicIdPartition partition, ManifestLink link) =>
         GetFramedAsync(partition, link.End, link.Id, ObjectKind.Manifest, link.Bytes, Manifest.Read);
@@ -57,29 +98,69 @@ internal sealed class Bucket(TierParts parts, ObjectKeys keys)
     public Task<RangeIndex> GetIndexAsync(TopicIdPartition partition, ManifestEntry range) =>
         GetFramedAsync(partition, range.Base, range.Id, ObjectKind.Index, range.ListBytes, RangeIndex.Read);
 
-    public async Task<byte[]> GetBlockAsync(TopicIdPartition partition, ManifestEntry range, Block block)
-    {
-        var key = keys.Of(partition, range.Base, range.Id, ObjectKind.Data);
-        var bytes = await GetAsync(key, block.Position, block.Bytes).ConfigureAwait(false);
-        return Crc32C.Compute(bytes) == block.Crc
-            ? bytes
-            : throw Damaged(key, $"the {block.Bytes} bytes at {block.Position} do not match their checksum");
-    }
+    public Task<byte[]> GetBlockAsync(TopicIdPartition partition, ManifestEntry range, Block block) =>
+        FirstFoundAsync(PlacesOf(partition, range.Base, range.Id, ObjectKind.Data), async key =>
+        {
+            var bytes = await GetAsync(key, block.Position, block.Bytes).ConfigureAwait(false);
+            return Crc32C.Compute(bytes) == block.Crc
+                ? bytes
+                : throw Damaged(key, $"the {block.Bytes} bytes at {block.Position} do not match their checksum");
+        });
 
     private static ObjectStoreException Damaged(string key, string reason) =>
         new(ObjectFault.Damaged, $"The object {key} is damaged: {reason}.");
 
-    private async Task<T> GetFramedAsync<T>(
+    private static async Task<T> FirstFoundAsync<T>(string[] places, Func<string, Task<T>> call)
+    {
+        for (var place = 0; ; place++)
+        {
+            try
+            {
+                return await call(places[place]).ConfigureAwait(false);
+            }
+            catch (ObjectStoreException e) when (e.Fault == ObjectFault.Missing && place + 1 < places.Length)
+            {
+                // A restore has not copied it here yet.
+            }
+        }
+    }
+
+    private string[] PlacesOf(TopicIdPartition partition, Offset offset, ObjectId id, ObjectKind kind) =>
+        [
+            keys.Of(partition, offset, id, kind),
+            .. (image().PointerOrNull(partition)?.Sources ?? []).Select(source =>
+                KeyIn(source, partition, offset, id, kind)
+            ),
+        ];
+
+    private string KeyIn(TierSource source, TopicIdPartition partition, Offset offset, ObjectId id, ObjectKind kind) =>
+        (source.Root == TierSource.Here ? keys : new ObjectKeys(source.Root)).Of(
+            new TopicIdPartition(source.TopicId, partition.Partition),
+            offset,
+            id,
+            kind
+        );
+
+    private Task<T> GetFramedAsync<T>(
         TopicIdPartition partition,
         Offset offset,
         ObjectId id,
         ObjectKind kind,
         int size,
         MetadataReader.Fields<T> read
+    ) => FirstFoundAsync(PlacesOf(partition, offset, id, kind), key => GetFramedAsync(key, id, kind, size, read));
+
+    private async Task<T> GetFramedAsync<T>(
+        string key,
+        ObjectId id,
+        ObjectKind kind,
+        long size,
+        MetadataReader.Fields<T> read
     )
     {
-        var key = keys.Of(partition, offset, id, kind);
-        var bytes = await GetAsync(key, 0, size).ConfigureAwait(false);
+        var bytes = size is > 0 and <= LargestFrameBytes
+            ? await GetAsync(key, 0, (int)size).ConfigureAwait(false)
+            : throw Damaged(key, $"it has {size} bytes");
         try
         {
             return ObjectFrame.Decode(kind, id, bytes, read);
@@ -93,7 +174,7 @@ internal sealed class Bucket(TierParts parts, ObjectKeys keys)
     private async Task<byte[]> GetAsync(string key, long position, int size)
     {
         var bytes = GC.AllocateUninitializedArray<byte>(size);
-        var read = await Store.GetAsync(key, position, bytes, parts.Stopping).ConfigureAwait(false);
+        var read = await Store.GetAsync(key, position, bytes, stopping).ConfigureAwait(false);
         return read == size ? bytes : throw Damaged(key, $"it ends before byte {position + size}");
     }
 }

@@ -151,7 +151,13 @@ internal sealed class TieredLog : IRemoteLog
 
     public async Task<ProducerSnapshot?> LoadProducersAsync()
     {
-        if (_pointer.Manifest is not { } link || !_restarts.IsOver)
+        var pointer = _pointer;
+        if (pointer.HasInheritedManifest)
+        {
+            return new ProducerSnapshot(pointer.End, []);
+        }
+
+        if (pointer.Manifest is not { } link || !_restarts.IsOver)
         {
             return null;
         }

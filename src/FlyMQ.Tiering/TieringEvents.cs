@@ -11,6 +11,8 @@ internal enum TierWork
     Download,
     Catalog,
     Sweep,
+    Groups,
+    Copy,
 }
 
 /// <summary>The log lines of tiering (ids 9000–9099), and its count of failures. Any thread.</summary>
@@ -109,6 +111,13 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         "The log of {Topic}-{Partition} is emptied, because an adopted catalog has other records. It begins again at offset {Offset}."
     )]
     public partial void Reset(string topic, int partition, Offset offset);
+
+    [LoggerMessage(
+        9020,
+        LogLevel.Information,
+        "The restored topic {Topic} has its own copies of all objects, and no longer needs its source."
+    )]
+    public partial void Copied(string topic);
 
     [LoggerMessage(
         EventId = 9000,

@@ -1,3 +1,5 @@
+using FlyMQ.Tiering.Formats;
+
 namespace FlyMQ.Tiering;
 
 /// <summary>The settings of tiered storage, without those of the bucket. Times in milliseconds, sizes in bytes.</summary>
@@ -9,8 +11,11 @@ internal sealed record TieringOptions
     /// <summary>The memory for what readers have downloaded.</summary>
     public long CacheBytes { get; init; } = 256 << 20;
 
-    /// <summary>The least time between two catalogs. Local files wait for one.</summary>
+    /// <summary>The least time between two catalogs, and between two uploads of a shard's groups. Local files wait for a catalog.</summary>
     public long CatalogIntervalMs { get; init; } = 60_000;
+
+    /// <summary>Null if catalogs have no users.</summary>
+    public CatalogSecret? CatalogSecret { get; init; }
 
     /// <summary>The time between two sweeps, which delete the objects that nobody needs.</summary>
     public long SweepIntervalMs { get; init; } = 3_600_000;

@@ -17,6 +17,7 @@ internal static class AllRoutes
         ElectionRoutes.Map(Area("Cluster"));
         CordonRoutes.Map(Area("Cluster"));
         TopicRoutes.Map(Area("Topics"));
+        RestoreRoute.Map(Area("Topics"));
         TieringRoutes.Map(Area("Tiered storage"));
         ConfigRoutes.Map(Area("Configurations"));
         LogLevelRoutes.Map(Area("Configurations"));

@@ -20,6 +20,16 @@ internal static class TopicAuditEvents
         ],
     };
 
+    /// <param name="address">The source cluster's folder in the bucket.</param>
+    public static AuditEvent Restored(NewTopic topic, TopicImage source, string address, AuditOrigin by)
+    {
+        var created = Created(topic, by);
+        return new(AuditType.TopicCreate, by, ResourceOf(topic.Name), "Restore")
+        {
+            Changes = [new("source", null, address), new("source.topic", null, source.Name), new("source.topic.id", null, KafkaUuid.ToText(source.Id)), .. created.Changes],
+        };
+    }
+
     public static AuditEvent Deleted(string name, AuditOrigin by) => new(AuditType.TopicDelete, by, ResourceOf(name), "Delete");
 
     public static AuditEvent Grown(string name, int before, int after, AuditOrigin by) =>

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
@@ -6,6 +7,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
+using FlyMQ.Tiering.Restoring;
 using FlyMQ.Tiering.Uploading;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +20,14 @@ internal sealed class TierServices : IAsyncDisposable
     private readonly BackgroundLoops _loops;
     private readonly Lazy<IObjectStore>? _store;
 
-    public TierServices(IMetadataQuorum metadata, LocalPartitions local, TierSettings settings, Action<string> failed)
+    public TierServices(
+        IMetadataQuorum metadata,
+        LocalPartitions local,
+        PartitionSet partitions,
+        GroupCoordinator groups,
+        TierSettings settings,
+        Action<string> failed
+    )
     {
         (_metadata, _loops) = (metadata, new BackgroundLoops(failed));
         _store = settings.NewStore is { } newStore ? new Lazy<IObjectStore>(newStore) : null;
@@ -47,6 +56,10 @@ internal sealed class TierServices : IAsyncDisposable
             _loops.Start("The writing of catalogs", _ =>
                 RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync)
             );
+            var copier = new SourceCopier(Tiers, () => metadata.LeaderId == settings.NodeId);
+            var uploads = new GroupUploads(Tiers, groups, partitions);
+            _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync));
+            _loops.Start("The upload of groups' offsets", _ => RepeatAsync(uploads.RunOnceAsync));
         }
     }
 
@@ -69,7 +82,7 @@ internal sealed class TierServices : IAsyncDisposable
     private Task WriteCatalogAsync(CatalogWriter catalogs) =>
         _metadata.LeaderId == Tiers.Parts.NodeId ? catalogs.RunOnceAsync() : Task.CompletedTask;
 
-    private async Task RepeatAsync(Func<Task> round, Func<Task> end)
+    private async Task RepeatAsync(Func<Task> round, Func<Task>? end = null)
     {
         var parts = Tiers.Parts;
         try
@@ -83,7 +96,7 @@ internal sealed class TierServices : IAsyncDisposable
         }
         catch (OperationCanceledException) when (parts.Stopping.IsCancellationRequested)
         {
-            await end().ConfigureAwait(false);
+            await (end?.Invoke() ?? Task.CompletedTask).ConfigureAwait(false);
         }
     }
 
@@ -104,6 +117,7 @@ internal sealed class TierServices : IAsyncDisposable
 internal sealed record TierSettings(
     int NodeId,
     Func<IObjectStore>? NewStore,
+    string BucketName,
     string Prefix,
     TieringOptions Options,
     ProducerOptions Producers,

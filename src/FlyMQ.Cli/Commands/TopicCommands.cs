@@ -19,6 +19,7 @@ internal static class TopicCommands
             Alter(),
             Purge(),
             Delete(),
+            RestoreCommand.Create(),
         };
 
     public static ApiPath PathOf(Invocation run, string? part = null) =>

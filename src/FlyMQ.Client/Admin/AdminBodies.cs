@@ -19,6 +19,8 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(SchemaCheck))]
 [JsonSerializable(typeof(SchemaComparison))]
 [JsonSerializable(typeof(ChangeSchemaSettings))]
+[JsonSerializable(typeof(RestoreRequest))]
+[JsonSerializable(typeof(RestoreResult))]
 [JsonSerializable(typeof(HoldElection))]
 [JsonSerializable(typeof(ElectionResult))]
 [JsonSerializable(typeof(Page<LogLevelInfo>))]

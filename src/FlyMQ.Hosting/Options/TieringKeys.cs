@@ -1,4 +1,5 @@
 using FlyMQ.Tiering;
+using FlyMQ.Tiering.Formats;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
@@ -33,7 +34,17 @@ internal static class TieringKeys
         "catalog_interval_ms",
         Long(100, YearMs),
         Defaults.CatalogIntervalMs,
-        "The least time between two copies of the metadata in the bucket. Uploaded records stay on the disk until the next one."
+        "The least time between two copies of the metadata in the bucket, and of the groups' offsets. Uploaded records stay on the disk until the next copy."
+    );
+
+    public static readonly OptionKey<string?> UsersSecret = Section.Key(
+        "catalog_secret",
+        OptionalText($"{CatalogSecret.MinLength} characters or more; \"flymq cluster secret\" makes some", text =>
+            text.Trim().Length >= CatalogSecret.MinLength
+        ),
+        null,
+        "Encrypts the users in the copies of the metadata. Without it they have none, and a restored cluster only has a new admin. Give all nodes the same one, and keep it outside the cluster too.",
+        secret: true
     );
 
     public static readonly OptionKey<long> SweepIntervalMs = Section.Key(
@@ -56,6 +67,7 @@ internal static class TieringKeys
             MaxLagMs = values.Get(MaxLagMs),
             CacheBytes = values.Get(CacheBytes),
             CatalogIntervalMs = values.Get(CatalogIntervalMs),
+            CatalogSecret = values.Get(UsersSecret) is { } secret ? new CatalogSecret(secret.Trim()) : null,
             SweepIntervalMs = values.Get(SweepIntervalMs),
             TrashMs = values.Get(TrashHours) * HourMs,
         };

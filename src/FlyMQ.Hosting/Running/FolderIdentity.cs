@@ -54,6 +54,7 @@ internal sealed class FolderIdentity
     /// <exception cref="StartException">The folder is another node's, or lacks what its topics need.</exception>
     public static FolderIdentity Check(IFiles files, string folder, int nodeId, bool isCluster = false)
     {
+        ClusterRestore.RequireFinished(files, folder);
         var known = Read(files, folder);
         var version = DataFormat.Require(known, folder);
         if (known.TryGetValue(NodeKey, out var owner) && owner != nodeId.ToString(CultureInfo.InvariantCulture))
@@ -82,6 +83,13 @@ internal sealed class FolderIdentity
         }
 
         return identity;
+    }
+
+    /// <summary>Gives a restored folder its file, so that no other node and no earlier release starts on it.</summary>
+    public static void WriteNew(IFiles files, string folder, int nodeId, ClusterImage image)
+    {
+        var identity = new FolderIdentity(files, folder, nodeId, image.ClusterId, hasTopics: false) { DirectoryId = Guid.NewGuid() };
+        identity.Write(identity.IdsOf(image), identity.FormatFor(image));
     }
 
     /// <summary>Gives a single node's folder of format 1 or 2 the current version, before its metadata is converted.</summary>

@@ -34,6 +34,8 @@ internal enum CommandType
     ReserveCatalog = 61,
     AnnounceCatalog = 62,
     FenceUploads = 63,
+    RestoreTopic = 64,
+    ForgetSources = 65,
     EmptyTrash = 68,
     AdoptCatalog = 69,
     CreateMirror = 70,

@@ -142,9 +142,9 @@ internal readonly record struct Leaderships(ClusterImage Image, TopicImage Topic
         return ElectIfLedBy(broker, partition, next with { Eligible = next.Eligible.Remove(broker) });
     }
 
-    /// <summary>The same for a replica that has lost records for sure. An only replica goes on with what it has.</summary>
+    /// <summary>The same for a replica that has lost records for sure. An only replica goes on with what it has, and those of a restored partition begin in new folders.</summary>
     public PartitionImage Lose(PartitionImage partition, int broker) =>
-        partition.Replicas.Length == 1 ? partition : Disqualify(partition, broker) with { Incomplete = partition.Incomplete.Remove(broker).Add(broker) };
+        partition.Replicas.Length == 1 || partition.AwaitsFirstLeader ? partition : Disqualify(partition, broker) with { Incomplete = partition.Incomplete.Remove(broker).Add(broker) };
 
     /// <summary>
     /// The same for a replica from an old folder. If it is not the first to be lost and leaves none that may lead, all nodes were restored from backups.

@@ -28,14 +28,18 @@ internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int>
     internal static RecoverCluster Read(Guid id, ref MetadataReader reader) =>
         new(id, reader.Int32(), reader.Ints(), reader.Bool());
 
-    internal override CommandResult Apply(ImageEdit edit)
+    internal static void SkipLostIds(ImageEdit edit)
     {
         edit.SetNextProducerId(edit.Image.NextProducerId + ProducerIdGap);
         if (MetadataVersions.Of(edit.Image) >= MetadataVersions.ComparedLogs)
         {
             edit.SetSchemas(edit.Image.Schemas with { NextId = edit.Image.Schemas.NextId + SchemaIdGap });
         }
+    }
 
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        SkipLostIds(edit);
         foreach (var broker in edit.Image.Brokers.Values)
         {
             edit.Put(broker with { Fenced = true, Epoch = edit.Image.Version, Address = null });

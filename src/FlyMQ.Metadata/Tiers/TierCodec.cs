@@ -46,6 +46,10 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
+        if (!pointer.Sources.IsEmpty)
+        {
+            writer.List(pointer.Sources, Write);
+        }
     }
 
     public static TierPointer ReadPointer(ref MetadataReader reader) =>
@@ -55,7 +59,16 @@ internal static class TierCodec
             Bytes = reader.Int(),
             Manifest = ReadManifestOrNull(ref reader),
             ResetEpoch = new(reader.Int32()),
+            Sources = reader.AtEnd ? [] : reader.List(ReadSource),
         };
+
+    public static void Write(MetadataWriter writer, TierSource source)
+    {
+        writer.Text(source.Root);
+        writer.Uuid(source.TopicId);
+    }
+
+    public static TierSource ReadSource(ref MetadataReader reader) => new(reader.Text(), reader.Uuid());
 
     public static void Write(MetadataWriter writer, TrashedTopic entry)
     {

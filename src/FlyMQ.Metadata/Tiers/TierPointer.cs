@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tiers;
@@ -46,4 +47,30 @@ internal sealed record TierPointer(long Since, long Revision)
     public long Rewrites => Manifest?.Rewrites ?? 0;
 
     public bool HasRecords => Start < End;
+
+    /// <summary>Where to look for an object that the partition's own folder lacks, in this order. Empty unless a restore is still copying.</summary>
+    public ImmutableArray<TierSource> Sources { get; init; } = [];
+
+    /// <summary>The manifest is from before a restore. Its producers have gone on since, or were another cluster's.</summary>
+    public bool HasInheritedManifest => Manifest?.Id.Version < Since;
+
+    /// <summary>The offset at which the next upload begins.</summary>
+    public Offset Next => Offset.Max(Start, End);
+
+    /// <summary>The first pointer of a partition that is restored from this one's.</summary>
+    /// <param name="version">Of the image that gets it. It is later than that of every object.</param>
+    public TierPointer RestoredFrom(TierSource source, long version) =>
+        this with
+        {
+            Since = version,
+            Revision = version,
+            ResetEpoch = default,
+            Sources = HasRecords
+                ?
+                [
+                    source,
+                    .. Sources.Select(each => each.Root == TierSource.Here ? each with { Root = source.Root } : each),
+                ]
+                : [],
+        };
 }

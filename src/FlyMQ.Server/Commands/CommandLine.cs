@@ -54,6 +54,7 @@ internal static class CommandLine
         root.SetAction(parsed => WithConfig(parsed, loaded => run(loaded.Options!, loaded.Warnings), starts: true));
 
         root.Subcommands.Add(BackupCommand.Create(output, (parsed, then) => WithConfig(parsed, loaded => Task.FromResult(then(loaded.Options!)))));
+        root.Subcommands.Add(RestoreCommand.Create(output, (parsed, then) => WithConfig(parsed, loaded => then(loaded.Options!))));
 
         var print = new Command("print", "Shows the effective configuration and where every value comes from; secrets are masked.");
         print.SetAction(parsed => WithConfig(parsed, loaded =>
@@ -163,7 +164,7 @@ internal static class CommandLine
         {
             if (!tokens[i].StartsWith("--", StringComparison.Ordinal))
             {
-                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, cluster secret, cluster recover, version, backup, health, or nothing to run the broker"));
+                problems.Add(new ConfigProblem(tokens[i], null, "argument", "unknown; accepted: config print, config check, cluster secret, cluster recover, version, backup, restore, health, or nothing to run the broker"));
                 continue;
             }
 

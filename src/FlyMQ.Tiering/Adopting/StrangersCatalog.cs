@@ -43,7 +43,7 @@ internal sealed record StrangersCatalog(
             newest.Id,
             newest.Stored.Key,
             newest.Stored.WrittenAt,
-            await bucket.GetCatalogAsync(newest.Id, newest.Stored.Bytes).ConfigureAwait(false),
+            (await bucket.GetCatalogAsync(newest.Id, newest.Stored.Bytes).ConfigureAwait(false)).Image,
             [.. found.SkipLast(1).Select(other => other.Id).Where(other => other.Version == newest.Id.Version)]
         );
     }

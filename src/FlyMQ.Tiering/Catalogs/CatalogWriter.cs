@@ -121,7 +121,9 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             return null;
         }
 
-        await Bucket.PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image)).ConfigureAwait(false);
+        await Bucket
+            .PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image, _parts.Options.CatalogSecret))
+            .ConfigureAwait(false);
         // Each of two clusters lists after its write, so at least one sees the other.
         var listed = await ListAsync().ConfigureAwait(false);
         if (!listed.Contains(id))

@@ -1,6 +1,7 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Tiering.Catalogs;
 
@@ -17,11 +18,21 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
 {
     private const int DeletionsAtOnce = 16;
 
+    // Restored partitions of this cluster read these, and have yet to copy them.
+    private readonly HashSet<TopicIdPartition> _sources =
+    [
+        .. from topic in catalog.TopicsById.Values.Concat(catalog.Tiers!.Trash.Topics.Select(entry => entry.Topic))
+        from pointer in topic.Pointers.Index()
+        from source in pointer.Item.Sources
+        where source.Root == TierSource.Here
+        select new TopicIdPartition(source.TopicId, pointer.Index),
+    ];
+
     private (TopicIdPartition Partition, HashSet<ObjectId>? Needed)? _current;
     private long _objects;
     private long _bytes;
 
-    private Bucket Bucket => tiers.Bucket;
+    private Bucket Bucket { get; } = tiers.Bucket.With(catalog);
 
     /// <summary>After a failure the next sweep does the rest.</summary>
     public async Task RunAsync()
@@ -34,6 +45,8 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
                 )
                 .ConfigureAwait(false);
             await DeleteAsync(Bucket.Keys.Topics, IsDeadAsync).ConfigureAwait(false);
+            var newest = await Bucket.NewestGroupsAsync().ConfigureAwait(false);
+            await DeleteAsync(Bucket.Keys.Groups, key => new(IsReplaced(key, newest))).ConfigureAwait(false);
             tiers.Parts.Events.Swept(_objects, _bytes);
         }
         catch (ObjectStoreException e)
@@ -71,9 +84,18 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
         }
     }
 
+    private bool IsReplaced(string key, Dictionary<int, (GroupsId Id, long Bytes)> newest) =>
+        Bucket.Keys.GroupsOrNull(key) is { } groups
+        && newest.TryGetValue(groups.Shard, out var last)
+        && string.CompareOrdinal(key, Bucket.Keys.Of(last.Id)) < 0;
+
     private async ValueTask<bool> IsDeadAsync(string key)
     {
-        if (Bucket.Keys.OwnerOrNull(key) is not var (partition, id) || id.Version >= catalog.Tiers!.Fence)
+        if (
+            Bucket.Keys.OwnerOrNull(key) is not var (partition, id)
+            || Math.Max(id.Version, RestoredTopicIds.VersionOf(partition.TopicId)) >= catalog.Tiers!.Fence
+            || _sources.Contains(partition)
+        )
         {
             return false;
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Tiers;
@@ -7,19 +8,23 @@ namespace FlyMQ.Tiering.Formats;
 /// <summary>A catalog is the metadata image without its secrets: the users' keys, and the bytes that salts come from.</summary>
 internal static class CatalogFormat
 {
-    public static ReadOnlyMemory<byte> Encode(ObjectId id, ClusterImage image)
+    /// <param name="secret">With one, the users follow the image, encrypted.</param>
+    public static ReadOnlyMemory<byte> Encode(ObjectId id, ClusterImage image, CatalogSecret? secret = null)
     {
         var kept = image with { Users = image.Users.Clear(), Secret = [], Recent = RecentCommands.None };
-        return ObjectFrame.Encode(ObjectKind.Catalog, id, ImageCodec.Encode(kept), static (w, bytes) =>
-            w.Bytes(bytes.Span)
-        );
+        return ObjectFrame.Encode(ObjectKind.Catalog, id, ImageCodec.Encode(kept), (w, bytes) =>
+        {
+            w.Bytes(bytes.Span);
+            w.Bytes(secret?.Seal(id, [.. image.Users.Values]));
+        });
     }
 
     /// <exception cref="MetadataFormatException"/>
     public static ClusterImage Decode(ObjectId id, ReadOnlySpan<byte> bytes) =>
-        ObjectFrame.Decode(ObjectKind.Catalog, id, bytes, static (ref MetadataReader r) =>
-            ImageCodec.Decode(r.Bytes().AsSpan())
-        );
+        ObjectFrame.Decode(ObjectKind.Catalog, id, bytes, Read).Image;
+
+    public static (ClusterImage Image, ImmutableArray<byte> SealedUsers) Read(ref MetadataReader reader) =>
+        (ImageCodec.Decode(reader.Bytes().AsSpan()), reader.Bytes());
 
     /// <summary>Whether a later image differs in something that a catalog is for. Heartbeats and catalogs do not count.</summary>
     public static bool HasChanged(ClusterImage written, ClusterImage image) =>
@@ -27,6 +32,7 @@ internal static class CatalogFormat
         || !ReferenceEquals(written.Tiers?.Trash, image.Tiers?.Trash)
         || !ReferenceEquals(written.Configs, image.Configs)
         || !ReferenceEquals(written.Mirrors, image.Mirrors)
+        || !ReferenceEquals(written.Users, image.Users)
         || !ReferenceEquals(written.Acls, image.Acls)
         || !ReferenceEquals(written.Quotas, image.Quotas)
         || !ReferenceEquals(written.Schemas, image.Schemas);

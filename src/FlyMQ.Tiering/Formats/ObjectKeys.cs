@@ -13,23 +13,37 @@ internal enum ObjectKind : byte
     Page = 2,
     Manifest = 3,
     Catalog = 4,
+    Groups = 5,
 }
 
 /// <summary>The keys of one cluster's objects. Numbers have 20 digits, so that listings are in their order.</summary>
-internal sealed class ObjectKeys(string prefix, Guid clusterId)
+/// <param name="root">The beginning of all of them, with its last slash.</param>
+internal sealed class ObjectKeys(string root)
 {
     private static readonly string[] Extensions = ["data", "index", "page", "manifest"];
 
-    public string Catalogs { get; } = $"{Root(prefix, clusterId)}catalog/";
+    public ObjectKeys(string prefix, Guid clusterId)
+        : this($"{prefix.Trim('/')}/{KafkaUuid.ToText(clusterId)}/".TrimStart('/')) { }
 
-    public string Topics { get; } = $"{Root(prefix, clusterId)}topics/";
+    public string Root => root;
+
+    public string Catalogs { get; } = $"{root}catalog/";
+
+    public string Groups { get; } = $"{root}groups/";
+
+    public string Topics { get; } = $"{root}topics/";
+
+    public string FolderOf(TopicIdPartition partition) =>
+        $"{Topics}{KafkaUuid.ToText(partition.TopicId)}/{partition.Partition}/";
+
+    public string Of(GroupsId groups) =>
+        $"{Groups}{groups.Shard}/{groups.Id.Version:D20}-{groups.Offset.Value:D20}-{groups.Id.Random:N}";
 
     public string Of(ObjectId catalog) => $"{Catalogs}{catalog.Version:D20}-{catalog.Random:N}";
 
     /// <param name="offset">The base of a range or a page, or the end of a manifest.</param>
     public string Of(TopicIdPartition partition, Offset offset, ObjectId id, ObjectKind kind) =>
-        $"{Topics}{KafkaUuid.ToText(partition.TopicId)}/{partition.Partition}/"
-        + $"{offset.Value:D20}-{id.Version}-{id.Random:N}.{Extensions[(int)kind]}";
+        $"{FolderOf(partition)}{offset.Value:D20}-{id.Version}-{id.Random:N}.{Extensions[(int)kind]}";
 
     /// <summary>Null for a key that this release would not write.</summary>
     public ObjectId? CatalogOrNull(string key) =>
@@ -52,8 +66,17 @@ internal sealed class ObjectKeys(string prefix, Guid clusterId)
             ? (new TopicIdPartition(topicId, index), id)
             : null;
 
-    private static string Root(string prefix, Guid clusterId) =>
-        $"{prefix.Trim('/')}/{KafkaUuid.ToText(clusterId)}/".TrimStart('/');
+    /// <inheritdoc cref="CatalogOrNull"/>
+    public GroupsId? GroupsOrNull(string key) =>
+        key.StartsWith(Groups, StringComparison.Ordinal)
+        && key[Groups.Length..].Split('/', '-') is [var shard, var version, var offset, var random]
+        && int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+        && long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out var end)
+        && IdOrNull(version, random) is { } id
+        && new GroupsId(index, id, new Offset(end)) is var groups
+        && key == Of(groups)
+            ? groups
+            : null;
 
     private static ObjectId? IdOrNull(string version, string random) =>
         long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

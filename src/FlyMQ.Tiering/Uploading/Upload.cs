@@ -34,7 +34,11 @@ internal sealed class Upload(
         var from = Offset.Max(pointer.End, start);
         var before = (await LoadPreviousAsync(start).ConfigureAwait(false)).From(start);
         _epochs.AddRange(before.Epochs);
-        var producers = new TieredProducers(_parts.Producers, before.Producers, _nowMs);
+        var producers = new TieredProducers(
+            _parts.Producers,
+            pointer.HasInheritedManifest ? [] : before.Producers,
+            _nowMs
+        );
         await PutRangesAsync(from, Offset.Min(upTo, view.LastStableOffset), producers).ConfigureAwait(false);
         if (_ranges.Count == 0)
         {

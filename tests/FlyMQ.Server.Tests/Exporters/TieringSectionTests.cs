@@ -65,7 +65,10 @@ public sealed class TieringSectionTests : IDisposable
                 Events = new TieringEvents(logger, time),
             }
         );
-        var topic = image.TopicsById[id.TopicId] with { Pointers = [new TierPointer(1, 1) { Bytes = 4711 }] };
+        var topic = image.TopicsById[id.TopicId] with
+        {
+            Pointers = [new TierPointer(1, 1) { Bytes = 4711, Sources = [new("old/", id.TopicId)] }],
+        };
         tiers.Configure(
             partition,
             topic,
@@ -89,10 +92,13 @@ public sealed class TieringSectionTests : IDisposable
                 """flymq_tiering_remote_bytes{topic="orders"} 4711""",
                 $$"""flymq_tiering_upload_lag_bytes{topic="orders"} {{batch.Length}}""",
                 """flymq_tiering_upload_lag_seconds{topic="orders"} 2.5""",
+                """flymq_tiering_restoring_partitions{topic="orders"} 1""",
                 """flymq_tiering_failures_total{work="upload"} 0""",
                 """flymq_tiering_failures_total{work="download"} 0""",
                 """flymq_tiering_failures_total{work="catalog"} 1""",
                 """flymq_tiering_failures_total{work="sweep"} 0""",
+                """flymq_tiering_failures_total{work="groups"} 0""",
+                """flymq_tiering_failures_total{work="copy"} 0""",
                 "flymq_tiering_cache_bytes 0",
                 "flymq_tiering_bad_objects_total 1",
                 age,

@@ -12,7 +12,8 @@ internal sealed class HistoryReader(Load load, Random random)
 {
     private const short FetchVersion = 12,
         ListOffsetsVersion = 8;
-    private const long Earliest = -2,
+    private const long Latest = -1,
+        Earliest = -2,
         EarliestLocal = -4;
 
     private readonly PatientClient _client = new(load, "history");
@@ -20,7 +21,7 @@ internal sealed class HistoryReader(Load load, Random random)
     /// <summary>The batches that came again although their leader no longer had them on its disk.</summary>
     public int FromBucket { get; private set; }
 
-    private IEnumerable<PartitionLedger> Partitions =>
+    public IEnumerable<PartitionLedger> Partitions =>
         load.Topics.Present.Where(load.IsLasting).SelectMany(topic => topic.Partitions);
 
     public async Task RunAsync(CancellationToken stop)
@@ -37,17 +38,32 @@ internal sealed class HistoryReader(Load load, Random random)
     }
 
     /// <summary>Returns when every batch has come again, or is deleted.</summary>
-    public async Task ReadAllAsync(CancellationToken giveUp)
+    /// <param name="endOf">Gives the offset up to which a partition is read; null for all.</param>
+    public async Task ReadAllAsync(CancellationToken giveUp, Func<PartitionLedger, long>? endOf = null)
     {
         foreach (var partition in Partitions)
         {
-            for (var left = partition.Kept().Batches; left.Count > 0; )
+            var end = endOf?.Invoke(partition) ?? long.MaxValue;
+            for (var left = partition.Kept().Batches.FindAll(batch => batch.Base < end); left.Count > 0; )
             {
                 giveUp.ThrowIfCancellationRequested();
                 left = left[await TryReadAsync(partition, left)..];
             }
         }
     }
+
+    /// <summary>The offsets between which a partition has records.</summary>
+    public Task<(long Start, long End)> BoundsAsync(PartitionLedger partition) =>
+        _client.AskAsync<(long, long)>(
+            async connection =>
+                (await OffsetAsync(connection, partition, Earliest), await OffsetAsync(connection, partition, Latest))
+                    is
+                        (>= 0, >= 0)
+                        and var bounds
+                    ? bounds
+                    : null,
+            partition
+        );
 
     /// <returns>The number of batches that have come, or are deleted.</returns>
     private async Task<int> TryReadAsync(PartitionLedger partition, List<ReadBatch> batches)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
+using FlyMQ.Compatibility.Processes;
 using FlyMQ.Verification.Faults;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Wire;
@@ -118,11 +119,39 @@ internal sealed class ClusterUnderTest
         }
     }
 
+    /// <summary>Deletes the data of all nodes, which have ended, and runs <c>flymq restore</c> on a new folder of one.</summary>
+    /// <returns>The lines that it prints.</returns>
+    public async Task<IReadOnlyList<string>> RestoreAsync(int node, string from, Random random)
+    {
+        foreach (var machine in _machines.Where(machine => Directory.Exists(machine.DataFolder)))
+        {
+            Directory.Delete(machine.DataFolder, recursive: true);
+        }
+
+        Note($"all folders are lost, and node {node} is restored");
+        var flags = SettingsOf(node, Journals[0], random).Select(each => $"--{each.Key}={each.Value}");
+        string[] arguments = ["restore", $"--from={from}", $"--data_dir={DataOf(node)}", .. flags];
+        return (await ProgramRun.OfAsync(this[node].Binary, arguments, limit: TimeSpan.FromMinutes(3)))
+            .Succeeded()
+            .Lines;
+    }
+
     /// <summary>Starts a node and does not wait for it.</summary>
     public void Start(int node, Random random)
     {
-        var (file, journal) = Journals[random.Next(Journals.Length)];
+        var journal = Journals[random.Next(Journals.Length)];
         var sync = _options.SyncModes[random.Next(_options.SyncModes.Count)];
+        this[node]
+            .Start(
+                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? [], .. ClockOf(node)?.Enter() ?? []],
+                sync,
+                SettingsOf(node, journal, random)
+            );
+    }
+
+    private Dictionary<string, string> SettingsOf(int node, (int File, int Journal) sizes, Random random)
+    {
+        var (file, journal) = sizes;
         Dictionary<string, string> settings = new()
         {
             ["node.id"] = $"{node}",
@@ -151,12 +180,7 @@ internal sealed class ClusterUnderTest
             settings[key] = value;
         }
 
-        this[node]
-            .Start(
-                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? [], .. ClockOf(node)?.Enter() ?? []],
-                sync,
-                settings
-            );
+        return settings;
     }
 
     public async Task KillAllAsync()

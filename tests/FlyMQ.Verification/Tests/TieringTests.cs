@@ -1,6 +1,8 @@
+using System.Globalization;
 using FlyMQ.Tests;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
+using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 
 namespace FlyMQ.Verification.Tests;
@@ -11,7 +13,7 @@ namespace FlyMQ.Verification.Tests;
 public sealed class TieringTests
 {
     [Fact]
-    public Task Records_in_MinIO_outlast_kills_a_replaced_node_and_an_outage_of_the_bucket() =>
+    public Task Records_in_MinIO_outlast_kills_a_replaced_node_an_outage_of_the_bucket_and_the_loss_of_all_folders() =>
         UnderLoadAsync("minio-tls", async scene =>
         {
             foreach (var node in ClusterUnderTest.Ids)
@@ -36,7 +38,7 @@ public sealed class TieringTests
         });
 
     [Fact]
-    public Task Records_in_Garage_outlast_a_kill() =>
+    public Task Records_in_Garage_outlast_a_kill_and_the_loss_of_all_folders() =>
         UnderLoadAsync("garage", scene => scene.KillAndStartAsync(node: 1, isReplaced: false));
 
     private static async Task UnderLoadAsync(string kind, Func<TieredScene, Task> steps)
@@ -88,15 +90,70 @@ public sealed class TieringTests
         load.Cluster!.Settings["tiering.catalog_interval_ms"] = "500";
         load.Cluster.Settings["tiering.sweep_interval_ms"] = "15000";
         await load.RunAsync(TestContext.Current.CancellationToken);
+        var restored = load.Findings.Count == 0 ? await RestoreAsync(load, new Random(seed)) : 0;
 
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"seed {seed}, {fromBucket} batches from the bucket\n{Soak.Table(load)}"
+            $"seed {seed}, {fromBucket} batches from the bucket, {restored} after the restore\n{Soak.Table(load)}"
         );
         Assert.True(
             load.Findings.Count == 0,
             $"seed {seed}, evidence in {load.Folder}\n{string.Join('\n', load.Findings.Kept)}"
         );
-        Assert.True(load.Tally is { Verified: > 1000, TimeLookups: > 0 } && fromBucket > 0, Soak.Table(load));
+        Assert.True(
+            load.Tally is { Verified: > 1000, TimeLookups: > 0 } && fromBucket > 0 && restored > 0,
+            Soak.Table(load)
+        );
+    }
+
+    /// <summary>The nodes have ended. Every batch below the offsets that the restore reports has to come again.</summary>
+    /// <returns>The number of those batches.</returns>
+    private static async Task<int> RestoreAsync(Load load, Random random)
+    {
+        var (cluster, history) = (load.Cluster!, new HistoryReader(load, random));
+        var lines = await cluster.RestoreAsync(cluster.AnyMember(random), $"s3://{LocalStore.Bucket}/flymq", random);
+        TestContext.Current.TestOutputHelper!.WriteLine(string.Join('\n', lines));
+        var rows = lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
+        Assert.Contains(lines, line => line.Contains(", groups 2,", StringComparison.Ordinal));
+        cluster.Members.ToList().ForEach(node => cluster.Start(node, random));
+
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        foreach (var partition in history.Partitions)
+        {
+            var (bounds, reported) = (await history.BoundsAsync(partition).WaitAsync(limit.Token), Reported(partition));
+            // Retention goes on.
+            var mayExpire = partition.Topic.Profile is { RetentionMs: > 0 and < 3_600_000 } or { RetentionBytes: > 0 };
+            Assert.Equal(mayExpire ? reported with { Start = bounds.Start } : reported, bounds);
+        }
+
+        await history.ReadAllAsync(limit.Token, partition => Reported(partition).End);
+        foreach (
+            var topic in history
+                .Partitions.Where(p => Reported(p) is var r && r.Start < r.End)
+                .Select(p => p.Topic.Name)
+                .Distinct()
+        )
+        {
+            var line = $"The restored topic {topic} has its own copies";
+            while (
+                !cluster.Members.Any(node =>
+                    File.ReadAllText(cluster[node].LogFile).Contains(line, StringComparison.Ordinal)
+                )
+            )
+            {
+                await Task.Delay(200, limit.Token);
+            }
+        }
+
+        return history.FromBucket;
+
+        (long Start, long End) Reported(PartitionLedger partition)
+        {
+            var found = rows.Single(row => row[0] == partition.Topic.Name && row[1] == $"{partition.Index}");
+            return (
+                long.Parse(found[2], CultureInfo.InvariantCulture),
+                long.Parse(found[3], CultureInfo.InvariantCulture)
+            );
+        }
     }
 
     private sealed record TieredScene(

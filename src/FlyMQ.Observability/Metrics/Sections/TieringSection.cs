@@ -23,10 +23,16 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
         "Time that the oldest committed record has waited for its upload",
         "topic"
     );
+    private static readonly MetricFamily Restoring = new(
+        "flymq_tiering_restoring_partitions",
+        MetricType.Gauge,
+        "Restored partitions that still read objects of their source",
+        "topic"
+    );
     private static readonly MetricFamily Failures = new(
         "flymq_tiering_failures_total",
         MetricType.Counter,
-        "Uploads, downloads, catalogs and sweeps that have failed",
+        "Work with the bucket that has failed",
         "work"
     );
     private static readonly MetricFamily CacheBytes = new(
@@ -56,7 +62,7 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
     );
 
     public IReadOnlyList<MetricFamily> Families =>
-        [RemoteBytes, LagBytes, LagSeconds, Failures, CacheBytes, BadObjects, CatalogAge, Stranger, MaxLag];
+        [RemoteBytes, LagBytes, LagSeconds, Restoring, Failures, CacheBytes, BadObjects, CatalogAge, Stranger, MaxLag];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -75,6 +81,7 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
         await ByTopicAsync(RemoteBytes, logs => logs.Sum(log => log.Pointer.Bytes)).ConfigureAwait(false);
         await ByTopicAsync(LagBytes, logs => logs.Sum(log => log.LagBytes)).ConfigureAwait(false);
         await ByTopicAsync(LagSeconds, logs => logs.Max(log => log.LagMs) / 1000.0).ConfigureAwait(false);
+        await ByTopicAsync(Restoring, logs => logs.Count(log => !log.Pointer.Sources.IsEmpty)).ConfigureAwait(false);
         page.Begin(Failures);
         foreach (var work in Enum.GetValues<TierWork>())
         {

@@ -1,0 +1,28 @@
+namespace FlyMQ.Client.Admin;
+
+/// <param name="From">Another cluster in the configured bucket, as <c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. Null for this cluster.</param>
+/// <param name="As">The new topic's name. Null for the same.</param>
+/// <param name="Deleted">Takes the deleted topic even if a tiered one has its name now.</param>
+internal sealed record RestoreRequest(string? From = null, string? As = null, bool Deleted = false);
+
+/// <param name="Name">The new topic's.</param>
+/// <param name="Source">The folder of the source cluster in the bucket.</param>
+/// <param name="DeletedAtMs">Null unless the topic came from the trash.</param>
+internal sealed record RestoreResult(
+    bool DryRun,
+    string Name,
+    string Source,
+    long? DeletedAtMs,
+    int ReplicationFactor,
+    IReadOnlyList<RestoredPartition> Partitions
+);
+
+/// <param name="CompleteUpToMs">The greatest timestamp among its last records. Null without records.</param>
+/// <param name="Problem">Names an object that is missing or damaged, without which the records cannot be read.</param>
+internal sealed record RestoredPartition(
+    int Partition,
+    long StartOffset,
+    long EndOffset,
+    long? CompleteUpToMs,
+    string? Problem
+);

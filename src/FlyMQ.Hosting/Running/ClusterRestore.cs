@@ -1,0 +1,155 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using FlyMQ.Files;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Raft;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Protocol;
+using FlyMQ.Server.Options;
+using FlyMQ.Server.Running;
+using FlyMQ.Storage;
+using FlyMQ.Tiering;
+using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Restoring;
+
+namespace FlyMQ.Hosting.Running;
+
+/// <summary>
+/// Fills one empty data folder from another cluster's newest catalog. It gives the cluster a new id, so the source's
+/// objects are only ever read. No record is downloaded: partitions read them where they are.
+/// </summary>
+internal sealed class ClusterRestore
+{
+    /// <summary>Lies in the data folder until the restore is whole. No broker starts meanwhile.</summary>
+    public const string UnfinishedFile = "restore-unfinished";
+
+    private readonly BrokerOptions _options;
+    private readonly RaftOptions _quorum;
+    private readonly IFiles _files;
+
+    private ClusterRestore(BrokerOptions options, RaftOptions quorum, IFiles files) =>
+        (_options, _quorum, _files) = (options, quorum, files);
+
+    public required RestoreSource Source { get; init; }
+
+    /// <summary>By topic, for the tiered ones.</summary>
+    public required ILookup<string, RestorePoint> Points { get; init; }
+
+    public required RestoredGroups Groups { get; init; }
+
+    /// <summary>Null if the catalog has none, or the settings have no secret for them.</summary>
+    public required ImmutableArray<UserImage>? Users { get; init; }
+
+    public ImmutableArray<int> Nodes => _quorum.VoterIds;
+
+    /// <summary>Reads all that is needed from the bucket, and changes nothing.</summary>
+    /// <exception cref="IOException">The message says why the cluster cannot be restored.</exception>
+    public static async Task<ClusterRestore> PlanAsync(
+        BrokerOptions options,
+        IObjectStore store,
+        string address,
+        IFiles files,
+        CancellationToken cancellation
+    )
+    {
+        var voters = options.Cluster.IsCluster ? options.Cluster.Nodes : [];
+        var quorum = options.Metadata with
+        {
+            Files = files,
+            Voters = voters.ToImmutableDictionary(node => node.Id, node => node.Address),
+        };
+        if (quorum.IsObserver)
+        {
+            throw Refused($"Node {quorum.NodeId} is not in cluster.nodes. Restore on one of those.");
+        }
+
+        RequireEmpty(options, files);
+        var source = await RestoreSource.OpenAsync(store, options.Bucket.Name!, address, cancellation);
+        var topics = source.Catalog.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal);
+        return new ClusterRestore(options, quorum, files)
+        {
+            Source = source,
+            Users = UsersOf(source, options.Tiering.CatalogSecret),
+            Groups = new RestoredGroups(source.Catalog, await source.GroupsAsync()),
+            Points = await RestorePoint.OfAsync(source.Bucket, topics),
+        };
+    }
+
+    /// <exception cref="StartException">The folder has the remains of a restore.</exception>
+    public static void RequireFinished(IFiles files, string folder)
+    {
+        if (files.FileExists(Path.Combine(folder, UnfinishedFile)))
+        {
+            throw new StartException(
+                $"A restore into {folder} was interrupted. Run \"flymq restore\" again, or empty the folder."
+            );
+        }
+    }
+
+    /// <summary>Writes the data folder, whose lock the caller holds. After a crash it can be called again.</summary>
+    /// <returns>The new cluster's id, and the user admin if the catalog has none.</returns>
+    public async Task<(Guid ClusterId, AdminUser? Admin)> WriteAsync(TimeProvider time)
+    {
+        RequireEmpty(_options, _files);
+        var (folder, mark) = (_options.DataDir, Path.Combine(_options.DataDir, UnfinishedFile));
+        AtomicFile.Write(_files, mark, []);
+        foreach (var path in PathsOf(_options))
+        {
+            Action<string> delete = _files.FolderExists(path) ? _files.DeleteFolder : _files.Delete;
+            delete(path);
+        }
+
+        _files.SyncFolder(folder);
+        var admin = Users is null or [] ? AdminUser.Create(folder, _options.AdminPassword) : null;
+        var image = new RestoredImage(
+            Guid.NewGuid(),
+            [.. RandomNumberGenerator.GetBytes(32)],
+            Nodes,
+            _quorum.NodeId
+        ).From(Source.Catalog, Source.Bucket.Keys.Root, admin is null ? Users!.Value : [admin.User]);
+        await Groups.WriteAsync(_files, _options.State.Limit(_options.Storage), image, time);
+        RestoredMetadata.Write(_quorum, image);
+        FolderIdentity.WriteNew(_files, folder, _quorum.NodeId, image);
+        _files.Delete(mark);
+        _files.SyncFolder(folder);
+        return (image.ClusterId, admin);
+    }
+
+    private static RestoreException Refused(string message) => new(ErrorCode.InvalidRequest, message);
+
+    /// <summary>All that a restore writes, but for its mark and admin's password.</summary>
+    private static string[] PathsOf(BrokerOptions options)
+    {
+        var store = LogStore.FilesIn(options.DataDir);
+        return
+        [
+            Path.Combine(options.DataDir, FolderIdentity.FileName),
+            options.Metadata.Folder,
+            store.Checkpoint,
+            store.CleanShutdown,
+            store.Starts,
+            store.Topics,
+            store.Journal,
+        ];
+    }
+
+    private static void RequireEmpty(BrokerOptions options, IFiles files)
+    {
+        if (
+            !files.FileExists(Path.Combine(options.DataDir, UnfinishedFile))
+            && Array.Find(PathsOf(options), path => files.FileExists(path) || files.FolderExists(path)) is { } used
+        )
+        {
+            throw Refused($"The data folder is in use: {used} exists. A restore needs an empty one.");
+        }
+    }
+
+    private static ImmutableArray<UserImage>? UsersOf(RestoreSource source, CatalogSecret? secret) =>
+        source.SealedUsers.IsEmpty || secret is null
+            ? null
+            : secret.TryOpen(source.Id, source.SealedUsers.AsSpan())
+                ?? throw Refused(
+                    "The catalog's users were encrypted with another tiering.catalog_secret. "
+                        + "Give that one, or none to restore without users."
+                );
+}

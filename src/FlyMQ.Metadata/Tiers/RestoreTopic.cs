@@ -1,0 +1,119 @@
+using System.Collections.Immutable;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Protocol;
+using FlyMQ.Records;
+
+namespace FlyMQ.Metadata.Tiers;
+
+/// <summary>
+/// Creates a topic with the records that the bucket has of another. Its one item has the new topic's id. It needs
+/// <see cref="MetadataVersions.Tiering"/>.
+/// </summary>
+/// <param name="Topic">Has as many partitions as the source. Its id is only the random part of the real one.</param>
+internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) : MetadataCommand(Id)
+{
+    /// <summary>
+    /// The source as another cluster's catalog has it. Null for a topic of this cluster, which is looked up when the
+    /// command is applied: a sweep may delete what an earlier image has named.
+    /// </summary>
+    public TopicImage? Foreign { get; init; }
+
+    /// <summary>The version of that catalog.</summary>
+    public long ForeignVersion { get; init; }
+
+    internal override CommandType Type => CommandType.RestoreTopic;
+
+    internal override void Write(MetadataWriter writer)
+    {
+        writer.Struct(Topic, CreateTopics.WriteTopic);
+        writer.Struct(Source, TierCodec.Write);
+        if (Foreign is not null)
+        {
+            writer.Int(ForeignVersion);
+            writer.Struct(Foreign, Structures.Topic);
+        }
+    }
+
+    internal static RestoreTopic Read(Guid id, ref MetadataReader reader) =>
+        new(id, reader.Struct(CreateTopics.ReadTopic), reader.Struct(TierCodec.ReadSource))
+        {
+            ForeignVersion = reader.Int(),
+            Foreign = reader.AtEnd ? null : reader.Struct(Structures.ReadTopic),
+        };
+
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        var source = Foreign
+            ?? edit.Image.TopicOrNull(Source.TopicId)
+            ?? edit.Image.Tiers?.Trash.Find(Source.TopicId)?.Topic;
+        if (source?.Pointers.Length != Topic.Assignments.Length || !Configs.TieringConfigs.IsOn(Topic.Configs))
+        {
+            return new CommandResult(
+                ErrorCode.UnknownTopicOrPartition,
+                "The topic to restore has changed meanwhile, or has left the trash."
+            );
+        }
+
+        if (ForeignVersion > RestoredTopicIds.MaxVersion / 2)
+        {
+            return new CommandResult(
+                ErrorCode.InvalidRequest,
+                $"The catalog has the version {ForeignVersion}, which no cluster reaches."
+            );
+        }
+
+        // The copies keep their versions, and the sweep deletes only objects from before its fence.
+        edit.SkipToVersion(Math.Max(edit.Image.Version, ForeignVersion + 1));
+        var (id, version) = (RestoredTopicIds.Of(Topic.TopicId, edit.Image.Version), edit.Image.Version);
+        var item = CreateTopics.Create(edit, Topic with { TopicId = id }, Limits);
+        if (item.Error != ErrorCode.None)
+        {
+            return new CommandResult(item.Error, item.Message);
+        }
+
+        var created = edit.Image.TopicOrNull(id)!;
+        edit.Put(
+            created with
+            {
+                Partitions = [.. created.Partitions.Zip(source.Partitions, (fresh, former) => fresh.After(former))],
+                Pointers = [.. source.Pointers.Select(pointer => pointer.RestoredFrom(Source, version))],
+            }
+        );
+        return CommandResult.Ok with { Items = [item] };
+    }
+}
+
+/// <summary>Restored partitions have their own copies of all that they need. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
+internal sealed record ForgetSources(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
+{
+    internal override CommandType Type => CommandType.ForgetSources;
+
+    internal override void Write(MetadataWriter writer) => writer.List(Partitions, static (w, id) =>
+        {
+            w.Uuid(id.TopicId);
+            w.Int(id.Partition);
+        });
+
+    internal static ForgetSources Read(Guid id, ref MetadataReader reader) =>
+        new(id, reader.List(static (ref MetadataReader r) => new TopicIdPartition(r.Uuid(), r.Int32())));
+
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        foreach (var indexes in Partitions.GroupBy(id => id.TopicId, id => id.Partition))
+        {
+            if (edit.Image.TopicOrNull(indexes.Key) is { } topic)
+            {
+                var pointers = topic.Pointers.ToBuilder();
+                foreach (var index in indexes.Where(index => topic.PointerOrNull(index) is not null))
+                {
+                    pointers[index] = pointers[index] with { Sources = [] };
+                }
+
+                edit.Put(topic with { Pointers = pointers.MoveToImmutable() });
+            }
+        }
+
+        return CommandResult.Ok;
+    }
+}

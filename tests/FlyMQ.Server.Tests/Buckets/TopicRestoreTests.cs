@@ -1,0 +1,181 @@
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Transactions;
+using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Protocol;
+using FlyMQ.Server.Tests.Admin.Routes;
+
+namespace FlyMQ.Server.Tests.Buckets;
+
+/// <summary><c>flymq-cli topics restore</c> and its route, with a bucket in memory.</summary>
+public sealed class TopicRestoreTests : IDisposable
+{
+    private const string Topic = "orders",
+        Route = "POST topics/orders/restore";
+
+    private static readonly string[] Values = ["a", "b", "c", "d", "e"];
+
+    private readonly WatchedStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task A_deleted_topic_comes_back_and_no_sweep_takes_its_objects_or_their_copies()
+    {
+        await using var node = await StartAsync();
+        var deleted = node.Image.Topics[Topic].Id;
+        await node.Client.DeleteAsync(Topic);
+        var beforeRestore = await node.FenceAsync();
+        _store.Refuse((verb, _) => verb == "COPY");
+
+        var run = (await node.CliAsync("topics restore orders")).Succeeded();
+
+        Assert.StartsWith(
+            $"Restored the deleted topic orders of s3://records/{node.Root} as orders,",
+            run.Output,
+            StringComparison.Ordinal
+        );
+        Assert.Matches(@"\n *0 +0 +5 +20\d\d-", run.Output);
+        Assert.Contains(
+            "\"Restore\"",
+            await node.Api.Http.GetStringAsync("audit/events?resource=Topic:orders"),
+            StringComparison.Ordinal
+        );
+        await node.Tiers.Parts.ProposeAsync(new EmptyTrash(Guid.NewGuid(), [deleted]));
+        await node.SweepAsync();
+        var random = new Random(1);
+        _store.Refuse(
+            (verb, _) =>
+            {
+                lock (random)
+                {
+                    return verb == "COPY" && random.Next(3) == 0;
+                }
+            }
+        );
+        await TieredNode.UntilAsync(() => !node.Image.Topics[Topic].IsRestoring, "the copies");
+        await node.SweepAsync(beforeRestore);
+        await node.SweepAsync();
+
+        Assert.Empty(_store.KeysWith(KafkaUuid.ToText(deleted)));
+        await node.UntilLedAsync(Topic);
+        await node.WriteAsync(Topic, "f");
+        Assert.Equal([.. Values, "f"], node.Read(Topic));
+    }
+
+    [Fact]
+    public async Task No_aborted_record_shows_and_no_committed_one_hides_when_a_restore_has_cut_off_the_marker()
+    {
+        await using var node = await StartAsync();
+        var writer = await new WireProducer(node.Client, "writer", version2: false).InitAsync();
+        await writer.SendAsync(Topic, "aborted and uploaded");
+        await writer.SendAsync(Topic, "aborted and lost");
+        var manifests = 0;
+        _store.Refuse(
+            (_, key) => key.EndsWith(".manifest", StringComparison.Ordinal) && Interlocked.Increment(ref manifests) > 1
+        );
+        await writer.FinishAsync(commits: false);
+        await node.UntilSavedAsync(Topic, end: 6);
+
+        var restored = await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest(As: "again"));
+        _store.Mend();
+        await node.UntilLedAsync("again");
+        // The same producer begins with the same sequence number, at the offsets that its aborted transaction had.
+        await writer.SendAsync("again", "committed");
+        await writer.FinishAsync(commits: true);
+
+        Assert.Equal(6, Assert.Single(restored.Partitions).EndOffset);
+        Assert.Equal([.. Values, "committed"], node.Read("again"));
+        await node.UntilSavedAsync("again", end: 8);
+    }
+
+    [Fact]
+    public async Task A_topic_of_another_cluster_is_only_read_and_its_copies_go_when_they_are_deleted()
+    {
+        await using var other = await StartAsync();
+        for (var i = 0; i < 100; i++)
+        {
+            // Its objects get versions that the other cluster is far from.
+            await other.FenceAsync();
+        }
+
+        await other.Client.AppendAsync(Topic, Batches.OfProducer(producerId: 0, sequence: 0, ["theirs"]));
+        await other.UntilSavedAsync(Topic, end: 6);
+        var from = $"s3://records/{other.Root}";
+        await other.EndAsync();
+        _store.Changes.Clear();
+        await using var node = await new TieredNode(_store, ("tiering.trash_hours", "0")).StartAsync();
+
+        await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest(from));
+        await Until.TrueAsync(
+            async () =>
+                (await node.Client.ProduceAsync(Topic, Batches.OfProducer(0, 0, ["ours"]))).ErrorCode == ErrorCode.None,
+            "the leader"
+        );
+
+        Assert.Equal([.. Values, "theirs", "ours"], node.Read(Topic));
+        await node.UntilSavedAsync(Topic, end: 7);
+        await TieredNode.UntilAsync(() => !node.Image.Topics[Topic].IsRestoring, "the copies");
+        await node.Client.DeleteAsync(Topic);
+        await node.SweepAsync();
+        Assert.Empty(_store.KeysWith($"{node.Root}topics/"));
+        Assert.All(_store.Changes, change => Assert.StartsWith(node.Root, change.Key, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_restore_that_cannot_be_done_says_why_and_creates_nothing()
+    {
+        await using var node = await StartAsync();
+        await node.Client.CreateAsync("plain");
+        await node.Api.ChangeAsync("PUT users/anna", new SetPassword(Api.Password));
+        using var anna = new Api(node.AdminPort, "anna");
+        var copy = new RestoreRequest(As: "copy");
+
+        await anna.RefusesAsync(Route, copy, 403, "the right to Alter the cluster");
+        await node.Api.RefusesAsync(Route, "{}", 409, "The topic orders exists");
+        await node.Api.RefusesAsync(Route, copy with { As = "a b" }, 400, "Topic name is invalid");
+        await node.Api.RefusesAsync(Route, copy with { As = "__consumer_offsets" }, 400, "brokers' own");
+        await node.Api.RefusesAsync(Route, copy with { Deleted = true }, 404, "no deleted topic orders");
+        await node.Api.RefusesAsync(
+            Route,
+            copy with
+            {
+                From = "http://127.0.0.1/records",
+            },
+            400,
+            "Accepted: s3://records/"
+        );
+        await node.Api.RefusesAsync(
+            Route,
+            copy with
+            {
+                From = "s3://other/flymq",
+            },
+            400,
+            "within the configured bucket"
+        );
+        await node.Api.RefusesAsync(Route, copy with { From = "s3://records/none" }, 404, "has no catalog");
+        await node.Api.RefusesAsync("POST topics/plain/restore", copy, 400, "is not tiered");
+        await node.Api.RefusesAsync("POST topics/none/restore", copy, 404, "no topic none");
+        var planned = await node.Api.AskAsync<RestoreResult>(
+            $"{Route}?dry_run=true",
+            copy with
+            {
+                From = TieredNode.Prefix,
+            }
+        );
+
+        Assert.Equal((true, 5), (planned.DryRun, Assert.Single(planned.Partitions).EndOffset));
+        Assert.Equal([Topic, "plain"], node.Image.Topics.Keys.Order(StringComparer.Ordinal));
+    }
+
+    private async Task<TieredNode> StartAsync()
+    {
+        var node = await new TieredNode(_store).StartAsync();
+        await node.Client.CreateAsync(Topic, 1, TieredNode.Tiered);
+        await node.WriteAsync(Topic, Values);
+        await node.UntilSavedAsync(Topic, Values.Length);
+        return node;
+    }
+}
