@@ -27,6 +27,9 @@ internal sealed record MirroredCommit(string Group, ErrorCode Error, IReadOnlyLi
 /// <summary>Decides which of a source's offsets a group takes. It runs in the group's shard, so no member joins meanwhile.</summary>
 internal static class MirroredOffsets
 {
+    /// <summary>An offset that stands still is committed again, so that it does not expire just after a promotion.</summary>
+    private const long RenewalMs = 3_600_000;
+
     /// <param name="offsets">Of topics that are still being copied.</param>
     public static MirroredCommit Commit(
         GroupShard shard,
@@ -53,7 +56,11 @@ internal static class MirroredOffsets
                 known is null
                 || isAhead
                 || known.Offset < wanted
-                || (known.IsMirrored && known.Offset == wanted && known.Metadata != offset.Metadata)
+                || (
+                    known.IsMirrored
+                    && known.Offset == wanted
+                    && (known.Metadata != offset.Metadata || context.UnixMs - known.CommitTimestamp > RenewalMs)
+                )
             )
             {
                 // The source's leader epochs mean nothing here, and a consumer would take them for a truncation.
