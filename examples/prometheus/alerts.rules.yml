@@ -624,6 +624,41 @@ groups:
           description: "Uploads and retention of tiered topics stop, so the disks fill up. Runbook: stop the other cluster, and see flymq-cli tiering adopt --dry-run."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtieringstopped"
 
+  - name: flymq-mirror-alerts
+    rules:
+      - alert: FlyMQMirrorStopped
+        expr: flymq_mirror_stopped_partitions{job="flymq"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions of the mirror {{ $labels.mirror }} have stopped at {{ $labels.instance }}"
+          description: "They copy no more. Runbook: flymq-cli mirror status has the reason."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmirrorstopped"
+
+      - alert: FlyMQMirrorFails
+        expr: flymq_mirror_problems{job="flymq"} > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} at {{ $labels.instance }} cannot follow its source"
+          description: "The copy gets older. Runbook: flymq-cli mirror status says what is in the way."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmirrorfails"
+
+      - alert: FlyMQMirrorBehind
+        expr: |
+          flymq_mirror_lag_seconds{job="flymq"} > 5 * 60
+            unless delta(flymq_mirror_lag_records{job="flymq"}[5m]) < 0
+            unless on (job, instance, mirror) (flymq_mirror_paused{job="flymq"} + flymq_mirror_problems{job="flymq"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The copy of {{ $labels.topic }} at {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "The source takes records faster than the mirror {{ $labels.mirror }} copies them. Runbook: see its throttle, the network and the disks."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmirrorbehind"
+
   - name: flymq-security-alerts
     rules:
       - alert: FlyMQCertificateExpires

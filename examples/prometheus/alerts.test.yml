@@ -1453,6 +1453,80 @@ tests:
               description: "It is still in sync, so producers with acks=all wait for it. Runbook: see that node's flushes (FlyMQSyncLatencyHigh) and processor time, and the network between the two."
               runbook_url: "/user/runbooks.md#flymqreplicalaghigh"
 
+  # FlyMQMirrorStopped: a topic was created again at the source; another mirror is well.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_mirror_stopped_partitions{job="flymq", instance="a:9094", mirror="old"}'
+        values: '0x5 2x10'
+      - series: 'flymq_mirror_stopped_partitions{job="flymq", instance="a:9094", mirror="well"}'
+        values: '0x15'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: FlyMQMirrorStopped
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: FlyMQMirrorStopped
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", mirror: old }
+            exp_annotations:
+              summary: "2 partitions of the mirror old have stopped at a:9094"
+              description: "They copy no more. Runbook: flymq-cli mirror status has the reason."
+              runbook_url: "/user/runbooks.md#flymqmirrorstopped"
+
+  # FlyMQMirrorFails: a source that stays away; one that restarts.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_mirror_problems{job="flymq", instance="a:9094", mirror="old"}'
+        values: '3x20'
+      - series: 'flymq_mirror_problems{job="flymq", instance="a:9094", mirror="restarted"}'
+        values: '0x10 3x3 0x7'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: FlyMQMirrorFails
+        exp_alerts: []
+      - eval_time: 14m
+        alertname: FlyMQMirrorFails
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", mirror: old }
+            exp_annotations:
+              summary: "The mirror old at a:9094 cannot follow its source"
+              description: "The copy gets older. Runbook: flymq-cli mirror status says what is in the way."
+              runbook_url: "/user/runbooks.md#flymqmirrorfails"
+
+  # FlyMQMirrorBehind: a throttle that is too low; a first copy that catches up; a paused mirror.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_mirror_lag_seconds{job="flymq", instance="a:9094", mirror="old", topic="orders"}'
+        values: '0+30x30'
+      - series: 'flymq_mirror_lag_records{job="flymq", instance="a:9094", mirror="old", topic="orders"}'
+        values: '0+1000x30'
+      - series: 'flymq_mirror_lag_seconds{job="flymq", instance="a:9094", mirror="old", topic="history"}'
+        values: '86400-600x30'
+      - series: 'flymq_mirror_lag_records{job="flymq", instance="a:9094", mirror="old", topic="history"}'
+        values: '900000-1000x30'
+      - series: 'flymq_mirror_lag_seconds{job="flymq", instance="a:9094", mirror="paused", topic="logs"}'
+        values: '0+60x30'
+      - series: 'flymq_mirror_paused{job="flymq", instance="a:9094", mirror="paused"}'
+        values: '1x30'
+      - series: 'flymq_mirror_problems{job="flymq", instance="a:9094", mirror="paused"}'
+        values: '0x30'
+      - series: 'flymq_mirror_paused{job="flymq", instance="a:9094", mirror="old"}'
+        values: '0x30'
+      - series: 'flymq_mirror_problems{job="flymq", instance="a:9094", mirror="old"}'
+        values: '0x30'
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: FlyMQMirrorBehind
+        exp_alerts: []
+      - eval_time: 24m
+        alertname: FlyMQMirrorBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flymq, instance: "a:9094", mirror: old, topic: orders }
+            exp_annotations:
+              summary: "The copy of orders at a:9094 is 12m 0s old"
+              description: "The source takes records faster than the mirror old copies them. Runbook: see its throttle, the network and the disks."
+              runbook_url: "/user/runbooks.md#flymqmirrorbehind"
+
   # FlyMQCertificateExpires: less than two weeks are left in the end; another certificate has two months.
   - interval: 5m
     input_series:

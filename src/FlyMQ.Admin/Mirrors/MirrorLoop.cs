@@ -160,10 +160,19 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     {
         List<MirrorFinding> problems = [.. _comparison.Findings.Problems.Union(_offsets.Findings.Problems)];
         List<MirrorFinding> notes = [.. _comparison.Findings.Notes, .. _offsets.Findings.Notes];
-        cluster.Backend.Broker.MirrorChecks.Set(id, new MirrorCheck(problems, notes, _groups, _answeredAt));
 
         // Coordinators load and leaders move all the time.
         var lasting = problems.FindAll(problem => problem.Reason != Findings.Busy);
+        var image = Parts.Metadata.Image;
+        var hasStops = (Mirror?.TopicIds ?? []).Any(topic =>
+            image.TopicOrNull(topic)?.Mirror is { IsPromoting: false, Partitions.IsEmpty: false } mark
+            && mark.Partitions.Values.Any(partition => partition.Stop is not null)
+        );
+        var check = new MirrorCheck(problems, notes, _groups, _answeredAt)
+        {
+            IsFailing = hasStops || lasting.Count > 0,
+        };
+        cluster.Backend.Broker.MirrorChecks.Set(id, check);
         if (lasting.Find(problem => !_logged.Contains((problem.Reason, problem.Topic))) is { } first)
         {
             _events.Problems(name, lasting.Count, first.Summary);

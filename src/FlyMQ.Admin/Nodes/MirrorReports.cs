@@ -42,6 +42,7 @@ internal static class MirrorReports
         }
 
         List<CopiedPartition> led = [];
+        var figures = (backend.Broker.Mirroring?.Figures() ?? []).DistinctBy(f => f.Id).ToDictionary(f => f.Id);
         var own = mirror.TopicIds.Select(id => image.TopicsById[id]);
         foreach (var topic in topics is null ? own : own.IntersectBy(topics, topic => topic.Name))
         {
@@ -49,7 +50,18 @@ internal static class MirrorReports
             {
                 if (backend.Broker.Partitions.Find(new(topic.Id, i)) is { View: { IsLeader: true } view })
                 {
-                    led.Add(new CopiedPartition(topic.Name, i, view.HighWatermark.Value, view.LastStableOffset.Value));
+                    var known = figures.GetValueOrDefault(new(topic.Id, i));
+                    led.Add(
+                        new CopiedPartition(
+                            topic.Name,
+                            i,
+                            view.HighWatermark.Value,
+                            view.LastStableOffset.Value,
+                            known?.SourceEnd >= 0 ? known.SourceEnd : null,
+                            known?.LagMs >= 0 ? known.LagMs : null,
+                            known?.Error
+                        )
+                    );
                 }
             }
         }

@@ -11,12 +11,20 @@ internal sealed record MirrorCheck(
     IReadOnlyList<MirrorFinding> Notes,
     IReadOnlyList<string> Groups,
     long? AnsweredAt
-);
+)
+{
+    /// <summary>A partition has stopped, or there is a problem other than a busy cluster.</summary>
+    public bool IsFailing { get; init; }
+
+    public int ProblemCount => Problems.Count;
+}
 
 /// <summary>The checks of all mirrors, for status and metrics. Only the controller has any. Safe to use from any thread.</summary>
 internal sealed class MirrorChecks
 {
     private ImmutableDictionary<Guid, MirrorCheck> _byMirror = [];
+
+    public bool IsAnyFailing => Volatile.Read(ref _byMirror).Any(static mirror => mirror.Value.IsFailing);
 
     public MirrorCheck? Of(Guid mirror) => Volatile.Read(ref _byMirror).GetValueOrDefault(mirror);
 

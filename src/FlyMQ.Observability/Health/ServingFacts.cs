@@ -38,6 +38,9 @@ public sealed record ServingFacts
     /// <summary>Tiered storage has had a failure in the last two minutes.</summary>
     internal bool HasTieringFailed { get; init; }
 
+    /// <summary>This node is the controller, and a mirror has a stopped partition or cannot follow its source.</summary>
+    internal bool IsMirrorFailing { get; init; }
+
     /// <summary>Work was refused in the last minute, because it found no memory.</summary>
     public bool RefusedForMemory { get; init; }
 

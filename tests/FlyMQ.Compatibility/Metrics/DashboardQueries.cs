@@ -72,7 +72,7 @@ public sealed partial class DashboardQueries
 
     private static async Task CheckPanelsAsync(PrometheusServer prometheus, IReadOnlyDictionary<string, string> choice)
     {
-        var queries = Dashboard.Read().Queries.Where(query => query.Row != Dashboard.ClusterRow && !NeedsBucket(query.Expression)).ToList();
+        var queries = Dashboard.Read().Queries.Where(query => query.Row != Dashboard.ClusterRow && !NeedsBucketOrSource(query.Expression)).ToList();
         Assert.True(queries.Count > 150, "queries are missing");
         List<string> complaints = [];
         await Until.TrueAsync(
@@ -205,10 +205,11 @@ public sealed partial class DashboardQueries
         Assert.Contains("flymq_storage_sync_latency_seconds_bucket", named);
         Assert.Contains("group:flymq_consumer_group_lag:sum", named);
         // Exactly these: one that has come is to be provoked like the others.
-        Assert.Equal(RuleFiles.OfClusters.Order(), named.Except(served).Except(RuleFiles.RecordedNames).Where(name => !NeedsBucket(name)).Order());
+        Assert.Equal(RuleFiles.OfClusters.Order(), named.Except(served).Except(RuleFiles.RecordedNames).Where(name => !NeedsBucketOrSource(name)).Order());
     }
 
-    private static bool NeedsBucket(string expression) => expression.Contains("flymq_tiering_", StringComparison.Ordinal);
+    private static bool NeedsBucketOrSource(string expression) =>
+        expression.Contains("flymq_tiering_", StringComparison.Ordinal) || expression.Contains("flymq_mirror_", StringComparison.Ordinal);
 
     private static Dictionary<string, string> Choice(string instance, string topic = ".*", string group = ".*") => new()
     {

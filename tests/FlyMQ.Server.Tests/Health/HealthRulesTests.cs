@@ -55,6 +55,7 @@ public sealed class HealthRulesTests
         new("a node catches up without a quorum", InCluster(new(IsCatchingUp: true, 2, "orders-0", []), leader: null), null, "catching_up", "unhealthy"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
+        new("a mirror fails", Well with { Serving = Serving with { IsMirrorFailing = true } }, null, null, "degraded"),
         new("the bucket fails", Well with { Serving = Serving with { HasTieringFailed = true } }, null, null, "degraded"),
         new("tiering has stopped", Well with { Serving = Serving with { TieringStoppage = "It has no bucket." } }, null, null, "degraded"),
         new("the offsets of groups nearly fill their memory", Well with { Serving = Serving with { NearlyFullGroupMemory = "offsets.memory_bytes" } }, null, null, "degraded"),

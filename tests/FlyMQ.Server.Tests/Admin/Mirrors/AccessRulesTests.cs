@@ -1,0 +1,115 @@
+using FlyMQ.Admin.Mirrors;
+using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Security;
+using FlyMQ.Security.Acls;
+
+namespace FlyMQ.Server.Tests.Admin.Mirrors;
+
+public sealed class AccessRulesTests
+{
+    private static readonly AclRule Read = new(
+        AclResourceType.Topic,
+        "orders",
+        AclPatternType.Prefixed,
+        "User:anna",
+        "*",
+        AclOperation.Read,
+        AclPermission.Allow
+    );
+
+    [Fact]
+    public void Rules_are_copied_as_they_are_but_for_those_about_the_cluster()
+    {
+        var ofCluster = new AclRule(
+            AclResourceType.Cluster,
+            "kafka-cluster",
+            AclPatternType.Literal,
+            "User:*",
+            "*",
+            AclOperation.All,
+            AclPermission.Deny
+        );
+        var (ofGroup, findings) = (Read with { ResourceType = AclResourceType.Group }, new Findings());
+
+        var copied = AccessRules.Acls(
+            [Read, ofGroup, ofCluster, ofCluster with { Permission = AclPermission.Allow }],
+            ["orders"],
+            ["payments"],
+            findings
+        );
+
+        Assert.Equal([Read, ofGroup], copied!.Order());
+        Assert.Equal("acls_left_out", Assert.Single(findings.Notes).Reason);
+    }
+
+    [Fact]
+    public void No_rule_is_copied_without_one_that_denies()
+    {
+        var findings = new Findings();
+
+        Assert.Null(
+            AccessRules.Acls(
+                [Read, Read with { Host = "10.0.0.0/99", Permission = AclPermission.Deny }],
+                ["orders"],
+                [],
+                findings
+            )
+        );
+        Assert.Equal("acls_refused", Assert.Single(findings.Problems).Reason);
+    }
+
+    [Fact]
+    public void Mirrored_topics_get_the_sources_rights_and_no_other_topic_gets_more()
+    {
+        string[] names = ["a", "ab", "abc", "b", "ba", "c"];
+        for (var seed = 0; seed < 500; seed++)
+        {
+            var random = new Random(seed);
+            List<AclRule> source =
+            [
+                .. Enumerable
+                    .Range(0, random.Next(6))
+                    .Select(_ =>
+                        Read with
+                        {
+                            ResourceName = random.GetItems([.. names, "*"], 1)[0],
+                            Pattern = random.Next(2) == 0 ? AclPatternType.Literal : AclPatternType.Prefixed,
+                            Permission = random.Next(3) == 0 ? AclPermission.Deny : AclPermission.Allow,
+                        }
+                    ),
+            ];
+            var kinds = names.ToLookup(_ => random.GetItems(["mirrored", "own", "future"], 1)[0]);
+
+            var copied = AccessRules.Acls(source, [.. kinds["mirrored"]], [.. kinds["own"]], new Findings())!;
+
+            var (there, here) = (AclIndex.Compile([.. source]), AclIndex.Compile([.. copied]));
+            Assert.True(kinds["mirrored"].All(topic => MayRead(there, topic) == MayRead(here, topic)), $"seed {seed}");
+            Assert.True(kinds["own"].All(topic => !here.HasRuleFor(AclResourceType.Topic, topic)), $"seed {seed}");
+            Assert.True(kinds["future"].All(topic => MayRead(there, topic) || !MayRead(here, topic)), $"seed {seed}");
+        }
+
+        static bool MayRead(AclIndex rules, string topic) =>
+            rules
+                .Allowed(Principal.Parse("User:anna"), System.Net.IPAddress.Loopback, AclResourceType.Topic, topic)
+                .Contains(AclOperation.Read);
+    }
+
+    [Fact]
+    public void A_mirror_removes_only_the_rules_that_it_has_created()
+    {
+        var (here, other) = (new MirroredImage(), Read with { Principal = "User:ben" });
+        here.Apply(new CreateAcls(Guid.NewGuid(), [Read]));
+
+        Assert.False(
+            here.Apply(new CopyMirroredAcls(Guid.NewGuid(), here.Mirror.Id, [Read, other], [], Read.Bytes)).IsOk
+        );
+        Assert.Equal((0, 1), (here.Mirror.Acls.Count, here.Image.Acls.Count));
+        here.Apply(new CopyMirroredAcls(Guid.NewGuid(), here.Mirror.Id, [Read, other], [], AclLimits.Bytes));
+        Assert.Equal([other], ImageCodec.Decode(ImageCodec.Encode(here.Image).Span).Mirrors["old"].Acls);
+        here.Apply(new CopyMirroredAcls(Guid.NewGuid(), here.Mirror.Id, [], [Read, other], AclLimits.Bytes));
+        Assert.Equal([Read], here.Image.Acls);
+    }
+}
