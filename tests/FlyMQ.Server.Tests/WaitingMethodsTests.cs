@@ -15,9 +15,9 @@ namespace FlyMQ.Server.Tests;
 /// </summary>
 public sealed class WaitingMethodsTests
 {
-    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, and steps of the start and the stop.</summary>
+    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, and steps of the start, the stop and a restore.</summary>
     private static readonly string[] Alone = ["GroupLags.<TakeAsync>", "LocalPartitions.<LeaveUnknownLogsAsync>", "ReplicaStore.<OpenAsync>", "BrokerLifecycle.<LeaveAsync>",
-        "ArrivalExchange.<LookAsync>", "MembershipAudit.<RecordShutdownAsync>"];
+        "ArrivalExchange.<LookAsync>", "MembershipAudit.<RecordShutdownAsync>", "ClusterRestore.<PlanAsync>", "ClusterRestore.<WriteAsync>", "RestoredGroups.<WriteAsync>"];
 
     [Fact]
     public void No_request_keeps_an_image_of_the_metadata_while_it_waits()

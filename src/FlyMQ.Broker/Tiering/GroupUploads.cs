@@ -77,11 +77,10 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
 
     private async Task SaveIfChangedAsync(ShardRunner<GroupShard> shard)
     {
-        // Any later leader has a later image, so its objects come after these in a listing.
-        var (image, index) = (_parts.Image(), shard.Id.Partition);
+        var (version, index) = (VersionIfLed(shard), shard.Id.Partition);
         var saved = _saved.GetValueOrDefault(index) is { } known && known.Epoch == shard.Epoch ? known : null;
         if (
-            image.PartitionOrNull(shard.Id)?.LeaderEpoch != shard.Epoch
+            version is null
             || partitions.Find(shard.Id)?.View.HighWatermark is not { } end
             || saved?.End == end
             || await ReadAsync(shard).ConfigureAwait(false) is not { } read
@@ -97,13 +96,17 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
         {
             // A write that fails may still take effect, so the next one must not be skipped.
             _saved.Remove(index);
-            var id = new GroupsId(index, new ObjectId(image.Version, _parts.NewId()), end);
+            var id = new GroupsId(index, new ObjectId(version.Value, _parts.NewId()), end);
             var bytes = ObjectFrame.Encode(ObjectKind.Groups, id.Id, read, SavedGroup.WriteAll);
             await tiers.Bucket.PutAsync(tiers.Bucket.Keys.Of(id), bytes).ConfigureAwait(false);
         }
 
         _saved[index] = new Saved(shard.Epoch, end, hash);
     }
+
+    // Any later leader has a later image, so its objects come after these in a listing.
+    private long? VersionIfLed(ShardRunner<GroupShard> shard) =>
+        _parts.Image() is var image && image.PartitionOrNull(shard.Id)?.LeaderEpoch == shard.Epoch ? image.Version : null;
 
     /// <returns>Null if the shard cannot answer now, or what it has is not committed in time.</returns>
     private async Task<ImmutableArray<SavedGroup>?> ReadAsync(ShardRunner<GroupShard> shard)

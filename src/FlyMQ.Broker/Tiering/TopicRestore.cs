@@ -30,19 +30,19 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         CancellationToken cancellation
     )
     {
-        var image = metadata.Image;
-        RequireNewTopic(image);
+        RequireNewTopic(metadata.Image);
         using var store = settings.NewStore?.Invoke()
             ?? throw Bad("This node's settings name no bucket (tiering.s3.bucket).");
-        var own = new Bucket(() => store, new ObjectKeys(settings.Prefix, image.ClusterId), () => image, cancellation);
+        var keys = new ObjectKeys(settings.Prefix, metadata.Image.ClusterId);
+        var own = new Bucket(() => store, keys, () => metadata.Image, cancellation);
         var other = From is null
             ? null
             : await RestoreSource.OpenAsync(store, settings.BucketName, From, cancellation).ConfigureAwait(false);
         // The sweep may delete what this cluster's own catalog names, so its image counts.
-        other = other?.Bucket.Keys.Root == own.Keys.Root ? null : other;
+        other = other?.Bucket.Keys.Root == keys.Root ? null : other;
         var bucket = other?.Bucket ?? own;
-        var (source, deletedAtMs) = Find(other?.Catalog ?? image);
-        var topic = Place(image, source);
+        var (source, deletedAtMs) = Find(other?.Catalog ?? metadata.Image);
+        var topic = Place(metadata.Image, source);
         var command = new RestoreTopic(
             Guid.NewGuid(),
             topic,
@@ -55,7 +55,7 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         var points = await RestorePoint.OfAsync(bucket, [source]).ConfigureAwait(false);
         var address = $"s3://{settings.BucketName}/{bucket.Keys.Root}";
         var result = IsDryRun
-            ? MetadataStateMachine.Apply(image, command with { Limits = metadata.Limits }).Result
+            ? MetadataStateMachine.Apply(metadata.Image, command with { Limits = metadata.Limits }).Result
             : await new AuditedChanges(metadata, audit)
                 .ProposeAsync(command, [TopicAuditEvents.Restored(topic, source, address, by)], cancellation)
                 .ConfigureAwait(false);

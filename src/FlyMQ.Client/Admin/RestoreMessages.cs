@@ -1,8 +1,11 @@
+using System.Text.Json.Serialization;
+
 namespace FlyMQ.Client.Admin;
 
 /// <param name="From">Another cluster in the configured bucket, as <c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. Null for this cluster.</param>
 /// <param name="As">The new topic's name. Null for the same.</param>
 /// <param name="Deleted">Takes the deleted topic even if a tiered one has its name now.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record RestoreRequest(string? From = null, string? As = null, bool Deleted = false);
 
 /// <param name="Name">The new topic's.</param>

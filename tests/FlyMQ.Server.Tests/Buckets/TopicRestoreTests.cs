@@ -133,6 +133,7 @@ public sealed class TopicRestoreTests : IDisposable
         var copy = new RestoreRequest(As: "copy");
 
         await anna.RefusesAsync(Route, copy, 403, "the right to Alter the cluster");
+        await node.Api.RefusesAsync(Route, """{"as":"copy","form":"s3://records/other"}""", 400, "form");
         await node.Api.RefusesAsync(Route, "{}", 409, "The topic orders exists");
         await node.Api.RefusesAsync(Route, copy with { As = "a b" }, 400, "Topic name is invalid");
         await node.Api.RefusesAsync(Route, copy with { As = "__consumer_offsets" }, 400, "brokers' own");

@@ -32,6 +32,8 @@ public sealed class RestoreTimeTests
         {
             IsCluster = true,
             Binary = BrokerBinary.Path,
+            Duration = TimeSpan.Zero,
+            Seed = 1,
             SyncModes = ["commit"],
         };
         await using var load = new Load(options, _ => { });
