@@ -29,6 +29,12 @@ public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswe
         where TResponse : class, IResponseMessage<TResponse>
     {
         var answer = await ReceiveAsync(request, version, NewMemory, cancellation).ConfigureAwait(false);
+        if (answer.Length > 64 << 10)
+        {
+            // In a broker this may be a thread that polls sockets.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
         return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
 
         ValueTask<Memory<byte>> NewMemory(int size, CancellationToken _) =>

@@ -14,5 +14,5 @@ internal static class MirrorSources
 
     /// <inheritdoc cref="SettingsOf"/>
     public static SourceCluster Open(MirrorImage mirror, BrokerParts parts) =>
-        new(SettingsOf(mirror, parts), mirror.Name, mirror.SourceClusterId);
+        new(SettingsOf(mirror, parts), mirror.Name, mirror.SourceClusterId, parts);
 }

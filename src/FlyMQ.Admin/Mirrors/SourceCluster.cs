@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using FlyMQ.Broker;
 using FlyMQ.Broker.Mirroring;
 using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
@@ -27,12 +28,19 @@ internal sealed class SourceCluster : IDisposable
 
     /// <param name="clusterId">The id that the source must have. Null to take the first one that it tells.</param>
     /// <exception cref="FormatException">The settings cannot be used.</exception>
-    public SourceCluster(MirrorSource source, string mirror, string? clusterId)
+    public SourceCluster(MirrorSource source, string mirror, string? clusterId, BrokerParts parts)
     {
+        (MaxTopics, MaxOffsetBytes) = (parts.Metadata.Limits.Partitions, parts.Groups.OffsetMemoryBytes / 2);
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
         _bootstrap = new ClusterClient(BrokerAddress.ParseList(source.Bootstrap), _settings);
         ClusterId = clusterId;
     }
+
+    /// <summary>The most topics that are described. This cluster could not hold more.</summary>
+    public int MaxTopics { get; }
+
+    /// <summary>The memory that the offsets of one reading may take.</summary>
+    public long MaxOffsetBytes { get; }
 
     public string? ClusterId { get; private set; }
 

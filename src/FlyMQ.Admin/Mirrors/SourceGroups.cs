@@ -16,7 +16,8 @@ internal sealed record SourceGroup(string Id, bool HasMembers, IReadOnlyList<Sou
 /// <summary>Reads the committed offsets of a source's groups, with requests that Kafka 2.8 knows.</summary>
 internal static class SourceGroups
 {
-    private const int GroupsOfRequest = 100;
+    private const int GroupsOfRequest = 100,
+        BytesOfOffset = 200;
 
     /// <summary>Since this version a request names several groups (KIP-709).</summary>
     private const short BatchesSince = 8;
@@ -37,6 +38,7 @@ internal static class SourceGroups
             return [];
         }
 
+        var bytes = 0L;
         var matches = TextPattern.ForTopics(pattern)!;
         var names = source.Topics.Values.DistinctBy(t => t.TopicId).ToDictionary(t => t.TopicId, t => t.Name!);
         var answers = await source.AskEachAsync(source.Brokers, ReadAsync, findings.Problem, cancellation);
@@ -70,6 +72,7 @@ internal static class SourceGroups
                             .OrderBy(offset => offset.Topic, StringComparer.Ordinal)
                             .ThenBy(offset => offset.Partition),
                     ];
+                    Charge(offsets);
                     if (offsets.Count > 0)
                     {
                         groups.Add(new(group.GroupId, group.GroupState is not ("Empty" or "Dead" or ""), offsets));
@@ -78,6 +81,18 @@ internal static class SourceGroups
             }
 
             return groups;
+        }
+
+        void Charge(List<SourceOffset> offsets)
+        {
+            var more = offsets.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length));
+            if (Interlocked.Add(ref bytes, more) > source.MaxOffsetBytes)
+            {
+                throw new RefusedException(
+                    Refusal.Request,
+                    "The groups' offsets take more than half of offsets.memory_bytes. Raise it, or choose fewer groups."
+                );
+            }
         }
     }
 

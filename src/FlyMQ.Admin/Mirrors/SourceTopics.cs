@@ -36,7 +36,15 @@ internal static class SourceTopics
     )
     {
         List<SourceTopic> described = [];
-        var wanted = source.Topics.Values.Where(topic => !topic.IsInternal && isWanted(topic.Name!));
+        var wanted = source.Topics.Values.Where(topic => !topic.IsInternal && isWanted(topic.Name!)).ToList();
+        if (wanted.Count > source.MaxTopics)
+        {
+            throw new RefusedException(
+                Refusal.Request,
+                $"{wanted.Count} topics match, and this cluster holds at most {source.MaxTopics} partitions. Choose fewer."
+            );
+        }
+
         foreach (var topics in wanted.OrderBy(topic => topic.Name, StringComparer.Ordinal).Chunk(TopicsOfRequest))
         {
             var request = new DescribeConfigsRequest

@@ -208,7 +208,7 @@ internal static class MirrorRoutes
     {
         try
         {
-            using var source = new SourceCluster(settings, mirror, clusterId);
+            using var source = new SourceCluster(settings, mirror, clusterId, call.Parts);
             await source.RefreshAsync(call.Aborted, withRights: clusterId is null);
             return source.ClusterId == call.Image.ClusterIdText
                 ? throw ApiException.Bad($"The source has the id of this cluster, {source.ClusterId}.")
