@@ -8,7 +8,6 @@ namespace FlyMQ.Server.Tests.Admin.Mirrors;
 internal sealed class Site : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly int _guardedPort = Compatibility.Brokers.FreePorts.Take(1);
     private IRunningBroker? _broker;
 
     public Api Api { get; private set; } = null!;
@@ -20,7 +19,9 @@ internal sealed class Site : IAsyncDisposable
     public string Folder => _folder.Path;
 
     /// <summary>The address of the listener that needs a login.</summary>
-    public string Guarded => $"127.0.0.1:{_guardedPort}";
+    public string Guarded => $"127.0.0.1:{GuardedPort}";
+
+    public int GuardedPort { get; } = Compatibility.Brokers.FreePorts.Take(1);
 
     public async Task StartAsync(params (string, string)[] settings)
     {

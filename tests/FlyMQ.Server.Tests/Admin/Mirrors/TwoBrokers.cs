@@ -53,14 +53,16 @@ internal sealed class TwoBrokers : IAsyncDisposable
             $"{group} at {string.Join(", ", offsets)}"
         );
 
+    public Task<List<MirrorFinding>> PromoteAsync(PromoteMirror body) => PromoteAsync(Copy.Api, body);
+
     /// <summary>Repeats a promotion until it is done.</summary>
     /// <returns>The warnings of all answers.</returns>
-    public async Task<List<MirrorFinding>> PromoteAsync(PromoteMirror body)
+    public static async Task<List<MirrorFinding>> PromoteAsync(Api api, PromoteMirror body)
     {
         List<MirrorFinding> warnings = [];
         for (var until = DateTime.UtcNow + Kafka.Patience; ; await Task.Delay(50))
         {
-            var answer = await Copy.Api.AskAsync<MirrorPromotion>("POST mirrors/old/promotion", body);
+            var answer = await api.AskAsync<MirrorPromotion>("POST mirrors/old/promotion", body);
             warnings.AddRange(answer.Warnings);
             if (answer.Done)
             {

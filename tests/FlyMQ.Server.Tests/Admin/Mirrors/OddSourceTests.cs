@@ -1,0 +1,66 @@
+using FlyMQ.Client.Admin;
+
+namespace FlyMQ.Server.Tests.Admin.Mirrors;
+
+/// <summary>Sources that are old or silent.</summary>
+[Trait("long", "mirrors")]
+public sealed class OddSourceTests : IAsyncLifetime
+{
+    private TwoBrokers _both = null!;
+    private OldKafkaProxy _proxy = null!;
+
+    private CreateMirror Body => new("old", _both.Login with { Bootstrap = _proxy.Address }, Acls: true, Quotas: true);
+
+    public async ValueTask InitializeAsync()
+    {
+        _both = await TwoBrokers.StartAsync();
+        _proxy = new OldKafkaProxy(_both.Source.GuardedPort);
+        await _both.Source.StopAsync();
+        await _both.Source.StartAsync(("advertised_listeners", $"guarded={_proxy.Address}"));
+        await _both.Source.CreateAsync("orders", 1);
+        await _both.Source.ProduceAsync("orders", 0, "a", "b", "c");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _both.DisposeAsync();
+        await _proxy.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_reading_requests_of_Kafka_2_8_are_enough()
+    {
+        await _both.Source.Kafka.CommitAsync("billing", "orders", 1);
+        await _both.Source.Kafka.CommitAsync("shipping", "orders", 2);
+
+        var plan = await _both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors", Body);
+        await _both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        Assert.Empty(plan.Problems);
+        Assert.Equal((await _both.Source.Api.GetAsync<TopicInfo>("topics/orders")).Bytes, plan.Bytes);
+        Assert.Equal(["0=a", "1=b", "2=c"], _both.Copy.Read("orders", 0, 3));
+        Assert.Equal([1], await _both.Copy.Kafka.CommittedAsync("billing"));
+        Assert.Equal([2], await _both.Copy.Kafka.CommittedAsync("shipping"));
+        Assert.Empty(_proxy.Unexpected);
+    }
+
+    [Fact]
+    public async Task A_silent_source_is_reported_and_holds_nothing_else_up()
+    {
+        var copy = _both.Copy;
+        await copy.Api.AskAsync<MirrorPlan>("POST mirrors", Body with { Acls = false });
+        await _both.CopiedAsync(3);
+
+        _proxy.FallSilent();
+        var planned = copy.Api.RefusesAsync("POST mirrors", Body with { Name = "second" }, 503, "has not answered");
+        await copy.CreateAsync("local", 1);
+        await copy.ProduceAsync("local", 0, "x");
+        Assert.Equal(["0=x"], copy.Read("local", 0, 1));
+        await _both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "source_unreachable"));
+        await planned;
+
+        await _both.PromoteAsync(new PromoteMirror(Force: true));
+        await copy.ProduceAsync("orders", 0, "d");
+        Assert.Equal(["0=a", "1=b", "2=c", "3=d"], copy.Read("orders", 0, 4));
+    }
+}
