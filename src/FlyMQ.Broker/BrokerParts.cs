@@ -135,7 +135,10 @@ public sealed record BrokerParts
     /// <summary>Null for the defaults.</summary>
     internal TieringOptions? Tiering { get; init; }
 
-    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketName, ObjectPrefix, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering"));
+    /// <summary>The limits of the log cleaner as they are now. They hold for compaction in the bucket too.</summary>
+    internal Func<Storage.Compaction.CleanerOptions>? CleanerNow { get; init; }
+
+    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketName, ObjectPrefix, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow };
 
     /// <summary>Encrypts the credentials of mirrors.</summary>
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);

@@ -54,6 +54,15 @@ public sealed partial class Partition
     /// <summary>Null until <see cref="Assign"/> has told of other replicas.</summary>
     internal ReplicaAssignment? Assignment => _assignment;
 
+    /// <summary>The work of the cleaner, in the bucket or on this log; null unless the topic is compacted.</summary>
+    internal CleaningFigures? Cleaning =>
+        Log.Cleaning is { } local && _remote?.Cleaning is { } tiered
+            ? tiered with
+            {
+                Failure = tiered.Failure ?? local.Failure,
+            }
+            : Log.Cleaning;
+
     /// <summary>Null unless this node leads.</summary>
     internal LeaderRole? Leader => _leader;
 
@@ -119,7 +128,7 @@ public sealed partial class Partition
     {
         lock (_gate)
         {
-            return _leader?.Isr?.CanServe(replica, from) == true;
+            return _leader?.Isr?.CanServe(replica, from) == true && !(from < _view.Tier?.Bounds.CleanedBelow);
         }
     }
 
@@ -227,11 +236,14 @@ public sealed partial class Partition
 
             // First, because it ends at any moment, and the others' progress then counts in a stricter way.
             var keepsTransactions = KeepsTransactions;
-            var (others, goal) = _leader?.Cleaning ?? _follower?.Cleaning ?? default;
+            // The bucket may have the value that a local tombstone deletes. So it is like a replica that has cleaned nothing.
+            var remote = _remote;
+            var (others, goal) = remote is null ? _leader?.Cleaning ?? _follower?.Cleaning ?? default : default;
             return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others)
             {
                 Goal = goal,
                 KeepsTransactions = keepsTransactions,
+                IsCleanedInBucket = remote?.Cleaning is not null,
             };
         }
     }

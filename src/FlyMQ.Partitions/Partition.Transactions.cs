@@ -86,9 +86,15 @@ public sealed partial class Partition
     /// </summary>
     public long SkippedBetween(Offset from, Offset upTo)
     {
+        var tier = _view.Tier;
+        var local = Offset.Max(from, Offset.Min(tier?.ServedFrom ?? from, upTo));
         // In the cleaned part the log's own count has the markers and aborted records too.
-        var cleaned = Offset.Max(from, Offset.Min(Log.GapsBelow, upTo));
-        return Math.Max(Log.EstimateRemoved(from, cleaned), SkippedByTransactions(from, cleaned))
+        var cleaned = Offset.Max(local, Offset.Min(Log.GapsBelow, upTo));
+        return Math.Max(
+                from < local ? tier!.Remote.EstimateRemoved(from, local) : 0,
+                SkippedByTransactions(from, local)
+            )
+            + Math.Max(Log.EstimateRemoved(local, cleaned), SkippedByTransactions(local, cleaned))
             + SkippedByTransactions(cleaned, upTo);
     }
 

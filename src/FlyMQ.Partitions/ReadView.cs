@@ -23,5 +23,5 @@ public sealed record ReadView(
     internal TierView? Tier { get; init; }
 
     /// <summary>The first offset that this replica's own log serves.</summary>
-    internal Offset LocalStartOffset => Tier is { } tier ? Offset.Max(tier.LocalStart, LogStartOffset) : LogStartOffset;
+    internal Offset LocalStartOffset => Tier is { } tier ? Offset.Max(tier.ServedFrom, LogStartOffset) : LogStartOffset;
 }

@@ -20,6 +20,9 @@ public readonly record struct PartitionRead(
 {
     /// <summary>The records are on their way from the bucket. The partition's watchers hear when they have come.</summary>
     internal bool IsLoading { get; init; }
+
+    /// <summary>The number of records; null unless they are from the bucket.</summary>
+    internal int? TieredRecords { get; init; }
 }
 
 /// <param name="Offset">−1 when no record answers the question.</param>

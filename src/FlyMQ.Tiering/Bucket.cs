@@ -99,12 +99,22 @@ internal sealed class Bucket(
         GetFramedAsync(partition, range.Base, range.Id, ObjectKind.Index, range.ListBytes, RangeIndex.Read);
 
     public Task<byte[]> GetBlockAsync(TopicIdPartition partition, ManifestEntry range, Block block) =>
+        GetBlocksAsync(partition, range, [block]);
+
+    /// <param name="blocks">Neighbours, which take one request.</param>
+    public Task<byte[]> GetBlocksAsync(TopicIdPartition partition, ManifestEntry range, ImmutableArray<Block> blocks) =>
         FirstFoundAsync(PlacesOf(partition, range.Base, range.Id, ObjectKind.Data), async key =>
         {
-            var bytes = await GetAsync(key, block.Position, block.Bytes).ConfigureAwait(false);
-            return Crc32C.Compute(bytes) == block.Crc
-                ? bytes
-                : throw Damaged(key, $"the {block.Bytes} bytes at {block.Position} do not match their checksum");
+            var bytes = await GetAsync(key, blocks[0].Position, blocks.Sum(block => block.Bytes)).ConfigureAwait(false);
+            foreach (var block in blocks)
+            {
+                if (Crc32C.Compute(bytes.AsSpan(block.Position - blocks[0].Position, block.Bytes)) != block.Crc)
+                {
+                    throw Damaged(key, $"the {block.Bytes} bytes at {block.Position} do not match their checksum");
+                }
+            }
+
+            return bytes;
         });
 
     private static ObjectStoreException Damaged(string key, string reason) =>

@@ -2,6 +2,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Tiering;
 
@@ -22,6 +23,9 @@ internal sealed record TierParts
     public required TieringOptions Options { get; init; }
 
     public required ProducerOptions Producers { get; init; }
+
+    /// <summary>The limits of the log cleaner as they are now.</summary>
+    public Func<CleanerOptions> Cleaner { get; init; } = static () => new CleanerOptions();
 
     public required Func<ClusterImage> Image { get; init; }
 

@@ -5,6 +5,7 @@ using FlyMQ.Partitions.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Retention;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Reading;
@@ -26,6 +27,7 @@ internal sealed class TieredLog : IRemoteLog
     private volatile LocalRetention _retention = new(-1, -1, Offset.Zero);
     private volatile KnownManifest? _known;
     private volatile Expiry? _expiry;
+    private volatile CleaningFigures _cleaning = new();
 
     // The oldest pointer that waits for a catalog. A busy partition's newest always would.
     private TierPointer _uncataloged;
@@ -47,6 +49,8 @@ internal sealed class TieredLog : IRemoteLog
 
     public LocalRetention LocalRetention => _retention;
 
+    public CleaningFigures? Cleaning => _config.Uploads ? _cleaning : null;
+
     /// <summary>The local segments below it are past the topic's retention as it is now.</summary>
     public Offset ExpiredBelow =>
         _expiry is { } expiry && expiry.Config == Partition.Log.Config ? expiry.Below : Offset.Zero;
@@ -66,8 +70,22 @@ internal sealed class TieredLog : IRemoteLog
             _bounds = new TierBounds(start, pointer.End, pointer.Manifest?.EndEpoch ?? LeaderEpoch.None)
             {
                 ResetEpoch = pointer.ResetEpoch,
+                CleanedBelow = pointer.CleanedBelow,
             };
-            _retention = _retention with { Ms = config.LocalRetentionMs, Bytes = config.LocalRetentionBytes };
+            _retention = _retention with
+            {
+                Ms = config.LocalRetentionMs,
+                Bytes = config.LocalRetentionBytes,
+                CleanedBelow = pointer.CleanedBelow,
+            };
+        }
+    }
+
+    public void ChangeFigures(Func<CleaningFigures, CleaningFigures> change)
+    {
+        lock (_gate)
+        {
+            _cleaning = change(_cleaning);
         }
     }
 
@@ -86,8 +104,15 @@ internal sealed class TieredLog : IRemoteLog
         }
     }
 
-    /// <summary>Only a leader needs the manifest in memory, and only its retention counts.</summary>
-    public void ForgetLeadership() => (_known, _expiry) = (null, null);
+    /// <summary>Only a leader needs the manifest in memory, and only its retention and its cleaning count.</summary>
+    public void ForgetLeadership()
+    {
+        (_known, _expiry) = (null, null);
+        if (_cleaning is not { DirtyRatio: 0, Failure: null })
+        {
+            ChangeFigures(static figures => figures with { DirtyRatio = 0, Failure = null });
+        }
+    }
 
     /// <summary>The manifest of a pointer. It stays in memory until a later one is asked for.</summary>
     public Manifest? ManifestOf(TierPointer pointer, CachedObjects objects)
@@ -97,15 +122,20 @@ internal sealed class TieredLog : IRemoteLog
             return Manifest.Empty;
         }
 
-        if (_known is { } known && known.Id == link.Id)
+        if (_known is { } known && known.Pointer.Manifest!.Id == link.Id)
         {
             return known.Manifest;
         }
 
         var manifest = objects.ManifestOf(link);
-        _known = manifest is null || _known?.Manifest.End > link.End ? _known : new KnownManifest(link.Id, manifest);
+        _known = manifest is null || _known?.Pointer.Revision > pointer.Revision ? _known : new(pointer, manifest);
         return manifest;
     }
+
+    /// <summary>The same, or meanwhile an earlier one that lacks only the last uploads.</summary>
+    public Manifest? RecentManifestOf(TierPointer pointer, CachedObjects objects) =>
+        ManifestOf(pointer, objects)
+        ?? (_known is { } known && known.Pointer.Rewrites == pointer.Rewrites ? known.Manifest : null);
 
     public void OnExpired(LogConfig config, Offset below) => _expiry = new Expiry(config, below);
 
@@ -148,6 +178,12 @@ internal sealed class TieredLog : IRemoteLog
 
     public BatchPlace? Estimate(Offset offset) =>
         _known is { } known ? RangeSearch.Estimate(known.Manifest, offset) : null;
+
+    public long EstimateRemoved(Offset from, Offset upTo) =>
+        _known?.Manifest.Entries.Sum(entry =>
+            Math.Max(0, Offset.Min(entry.End, upTo) - Offset.Max(entry.Base, from) - entry.Records)
+        )
+        ?? 0;
 
     public async Task<ProducerSnapshot?> LoadProducersAsync()
     {
@@ -202,9 +238,11 @@ internal sealed class TieredLog : IRemoteLog
             : ErrorCode.RequestTimedOut;
     }
 
-    // An earlier manifest serves as well, so readers do not wait after each upload.
+    // An earlier manifest serves as well, so readers do not wait after each upload. But the cleaner's replaces objects.
     private Manifest? ManifestUpTo(Offset end, CachedObjects objects) =>
-        _known?.Manifest is { } known && known.End >= end ? known : ManifestOf(_pointer, objects);
+        _known is { } known && known.Manifest.End >= end && known.Pointer.Rewrites >= _pointer.Rewrites
+            ? known.Manifest
+            : ManifestOf(_pointer, objects);
 
     private RemoteSearch Search(Offset from, Offset upTo, long maxBytes, Func<RangeSearch, TimestampedOffset?> find)
     {
@@ -217,7 +255,7 @@ internal sealed class TieredLog : IRemoteLog
             : new RemoteSearch(ErrorCode.KafkaStorageError);
     }
 
-    private sealed record KnownManifest(ObjectId Id, Manifest Manifest);
+    private sealed record KnownManifest(TierPointer Pointer, Manifest Manifest);
 
     private sealed record Expiry(LogConfig Config, Offset Below);
 }

@@ -13,6 +13,7 @@ internal enum TierWork
     Sweep,
     Groups,
     Copy,
+    Compaction,
 }
 
 /// <summary>The log lines of tiering (ids 9000–9099), and its count of failures. Any thread.</summary>
@@ -118,6 +119,13 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         "The restored topic {Topic} has its own copies of all objects, and no longer needs its source."
     )]
     public partial void Copied(string topic);
+
+    [LoggerMessage(
+        9030,
+        LogLevel.Debug,
+        "Cleaned {Topic}-{Partition} in the bucket up to offset {Offset} in {ElapsedMs} ms, and removed {Bytes} bytes."
+    )]
+    public partial void Cleaned(string topic, int partition, Offset offset, long bytes, long elapsedMs);
 
     [LoggerMessage(
         EventId = 9000,

@@ -39,8 +39,18 @@ public class SimulationTests(ITestOutputHelper output)
         var (seeds, missed) = await RunSeedsAsync(TestSize.Of(30, 5000), compacts: false, tiers: true);
 
         Assert.DoesNotContain(missed, happening =>
-            seeds >= 30 && happening is >= Happening.Upload and not Happening.UploadRepeated
+            seeds >= 30
+            && happening is >= Happening.Upload and < Happening.BucketCleaned and not Happening.UploadRepeated
         );
+    }
+
+    [Fact]
+    [Trait("scaled", "cluster")]
+    public async Task A_topic_that_is_compacted_in_the_bucket_keeps_each_last_value_and_brings_back_no_deleted_key()
+    {
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 5000), compacts: true, tiers: true);
+
+        Assert.DoesNotContain(missed, happening => seeds >= 20 && happening >= Happening.BucketCleaned);
     }
 
     [Theory]
@@ -48,6 +58,7 @@ public class SimulationTests(ITestOutputHelper output)
     [InlineData(4, false)]
     [InlineData(5, true)]
     [InlineData(6, false, true)]
+    [InlineData(7, true, true)]
     public void A_seed_repeats_its_story(int seed, bool compacts, bool tiers = false)
     {
         List<string> first = [];
@@ -90,6 +101,7 @@ public class SimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.FreesBeforeCatalog, "Unsaved: ")]
     [InlineData(PlantedFault.IgnoresUploadFence, "a pointer needs")]
     [InlineData(PlantedFault.SweepsByOwnImage, "the newest catalog needs")]
+    [InlineData(PlantedFault.CleansTieredLog, "Resurrected: ")]
     public void A_planted_fault_of_tiering_is_found(PlantedFault fault, string finding) =>
         AssertFound(fault, checksElectable: true, finding, seeds: 100);
 
@@ -138,7 +150,10 @@ public class SimulationTests(ITestOutputHelper output)
                     [],
                     fault,
                     checksElectable,
-                    compacts: fault is PlantedFault.CleanMeansNoRecords or PlantedFault.GenerationStandsStill,
+                    compacts: fault
+                        is PlantedFault.CleanMeansNoRecords
+                            or PlantedFault.GenerationStandsStill
+                            or PlantedFault.CleansTieredLog,
                     tiers: fault >= PlantedFault.FreesBeforeCatalog
                 ).Go();
             }

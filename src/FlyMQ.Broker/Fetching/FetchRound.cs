@@ -399,7 +399,7 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
 
     // Only a cleaned log pays for a second look at the headers.
     private static long RecordsIn(Partition partition, Offset from, in PartitionRead read) =>
-        read.ReadsFiles && from < partition.Log.GapsBelow ? partition.Log.CountRecords(from, read.NextOffset) : read.NextOffset - from;
+        read.TieredRecords ?? (read.ReadsFiles && from < partition.Log.GapsBelow ? partition.Log.CountRecords(from, read.NextOffset) : read.NextOffset - from);
 
     private Offset UpTo(in PartitionRead read) => request.IsolationLevel == 1 ? read.LastStableOffset : read.HighWatermark;
 

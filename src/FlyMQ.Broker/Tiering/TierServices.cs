@@ -5,6 +5,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
 using FlyMQ.Tiering.Restoring;
@@ -39,6 +40,7 @@ internal sealed class TierServices : IAsyncDisposable
                 Prefix = settings.Prefix,
                 Options = settings.Options,
                 Producers = settings.Producers,
+                Cleaner = settings.CleanerNow ?? (static () => new CleanerOptions()),
                 Image = () => metadata.Image,
                 ProposeAsync = ProposeAsync,
                 OnDiskAsync = OnOwnThreadAsync,
@@ -123,4 +125,7 @@ internal sealed record TierSettings(
     ProducerOptions Producers,
     TimeProvider Time,
     ILogger Logger
-);
+)
+{
+    public Func<CleanerOptions>? CleanerNow { get; init; }
+}

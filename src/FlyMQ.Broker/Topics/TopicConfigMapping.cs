@@ -30,8 +30,8 @@ public static class TopicConfigMapping
         IndexIntervalBytes = Math.Clamp(config.IndexIntervalBytes, MinIndexInterval, MaxIndexInterval),
         RetentionMs = config.RetentionMs,
         RetentionBytes = config.RetentionBytes,
-        // Coordinators compact their logs themselves. A tiered topic is compacted only by a later default of the broker, and then keeps all its records.
-        Compaction = config is { Compact: true, Tiering: null } && !isInternal ? CompactionOf(config) : null,
+        // Coordinators compact their logs themselves.
+        Compaction = config.Compact && !isInternal ? CompactionOf(config) : null,
         // Committed offsets have no age.
         Delete = config.Delete && !isInternal,
         FileDeleteDelayMs = config.FileDeleteDelayMs,

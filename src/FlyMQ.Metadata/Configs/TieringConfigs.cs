@@ -1,8 +1,14 @@
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys of tiered storage as they hold for a topic (KIP-405, KIP-950). −1 is without limit.</summary>
-/// <param name="Uploads">False with <c>remote.log.copy.disable</c>.</param>
-internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionBytes, bool Uploads);
+/// <param name="Uploads">False with <c>remote.log.copy.disable</c>, and if no segment would ever be due.</param>
+internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionBytes, bool Uploads)
+{
+    /// <summary>A segment waits for its upload until it is so old, or so many bytes follow it.</summary>
+    public (long Ms, long Bytes) CopyLag { get; init; }
+
+    public bool DelaysUploads => CopyLag.Ms != 0 && CopyLag.Bytes != 0;
+}
 
 /// <summary>Reads those keys, and says which of their combinations are refused.</summary>
 internal static class TieringConfigs
@@ -12,6 +18,7 @@ internal static class TieringConfigs
     private const string DeleteOnDisable = "remote.log.delete.on.disable";
     private const string CopyDisable = "remote.log.copy.disable";
     private const long AsRetention = -2;
+    private const long AsLocalRetention = -1;
 
     /// <summary>No default switches it on, so every node finds the same.</summary>
     public static bool IsOn(IReadOnlyDictionary<string, string> overrides) => IsTrue(overrides, Enable);
@@ -25,9 +32,17 @@ internal static class TieringConfigs
         bool deletes
     )
     {
-        return IsOn(overrides)
-            ? new(Local("retention.ms"), Local("retention.bytes"), !IsTrue(overrides, CopyDisable))
-            : null;
+        if (!IsOn(overrides))
+        {
+            return null;
+        }
+
+        var (ms, bytes) = (Lag("ms"), Lag("bytes"));
+        var uploads = !IsTrue(overrides, CopyDisable) && (ms >= 0 || bytes >= 0);
+        return new(Local("retention.ms"), Local("retention.bytes"), uploads) { CopyLag = (ms, bytes) };
+
+        long Lag(string unit) =>
+            numberOf($"remote.copy.lag.{unit}") is not AsLocalRetention and var lag ? lag : Local($"retention.{unit}");
 
         long Local(string key) =>
             numberOf($"local.{key}") is not AsRetention and var local ? local
@@ -41,8 +56,8 @@ internal static class TieringConfigs
         IReadOnlyDictionary<string, string> after
     ) =>
         IsOn(before) && !IsOn(after) && !IsTrue(after, DeleteOnDisable)
-            ? $"{Enable}=false deletes the records that only the bucket has. Set {DeleteOnDisable}=true with it, "
-                + $"or keep them readable with {CopyDisable}=true."
+            ? $"{Enable}=false deletes the records that only the bucket has, in a compacted topic the last values of "
+                + $"their keys too. Set {DeleteOnDisable}=true with it, or keep them readable with {CopyDisable}=true."
             : null;
 
     /// <summary>Why a topic cannot have these overrides; null if it can. Each value is valid by itself.</summary>
@@ -70,10 +85,14 @@ internal static class TieringConfigs
         var (ms, bytes) = config.Delete ? (config.RetentionMs, config.RetentionBytes) : (-1, -1);
         return MetadataVersions.Lacking(image, MetadataVersions.Tiering, Enable)
             ?? (topic.IsInternal ? $"The broker's own topic {topic.Name} cannot be tiered." : null)
-            ?? (config.Compact ? $"A topic with cleanup.policy=compact cannot have {Enable}=true." : null)
             ?? ProblemOfLocal("retention.ms", tiering.LocalRetentionMs, ms, tiering.Uploads)
-            ?? ProblemOfLocal("retention.bytes", tiering.LocalRetentionBytes, bytes, tiering.Uploads);
+            ?? ProblemOfLocal("retention.bytes", tiering.LocalRetentionBytes, bytes, tiering.Uploads)
+            ?? ProblemOfLag("ms", tiering.CopyLag.Ms, tiering.LocalRetentionMs)
+            ?? ProblemOfLag("bytes", tiering.CopyLag.Bytes, tiering.LocalRetentionBytes);
     }
+
+    private static string? ProblemOfLag(string unit, long lag, long local) =>
+        local >= 0 && lag > local ? $"remote.copy.lag.{unit}={lag} exceeds local.retention.{unit}={local}." : null;
 
     private static string? ProblemOfLocal(string key, long local, long total, bool uploads) =>
         total >= 0 && (local < 0 || local > total) ? $"local.{key}={local} keeps more than {key}={total}."

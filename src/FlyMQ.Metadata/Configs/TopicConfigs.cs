@@ -83,17 +83,17 @@ public static class TopicConfigs
         new ConfigKey("preallocate", ConfigType.Boolean, "false", Any,
             "Whether a new segment's space is reserved on disk at once.") { NoEffectYet = true, BrokerSynonyms = [new("log.preallocate")] },
         new ConfigKey("remote.copy.lag.bytes", Long, "-1", AtLeast(-1),
-            "With tiered storage: a segment is copied once this many bytes follow it; -1 for no such bound.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.remote.copy.lag.bytes")] },
+            "With tiered storage: a segment is uploaded once this many bytes follow it, or by remote.copy.lag.ms; 0 as soon as it is closed, -1 as local.retention.bytes.")
+            { BrokerSynonyms = [new("log.remote.copy.lag.bytes")] },
         new ConfigKey("remote.copy.lag.ms", Long, "0", AtLeast(-1),
-            "With tiered storage: a segment is copied once it is this old, in milliseconds; 0 as soon as it is closed.")
-            { NoEffectYet = true, BrokerSynonyms = [new("log.remote.copy.lag.ms")] },
+            "With tiered storage: a segment is uploaded once its newest record is this old, in milliseconds, or by remote.copy.lag.bytes; 0 as soon as it is closed, -1 as local.retention.ms.")
+            { BrokerSynonyms = [new("log.remote.copy.lag.ms")] },
         new ConfigKey("remote.log.copy.disable", ConfigType.Boolean, "false", Any,
             "With tiered storage: stops copying while what was copied stays readable."),
         new ConfigKey("remote.log.delete.on.disable", ConfigType.Boolean, "false", Any,
             "With tiered storage: has to be true to switch tiering off, which deletes what was copied."),
         new ConfigKey("remote.storage.enable", ConfigType.Boolean, "false", Any,
-            "Whether old records go to the bucket of tiered storage. It is refused without a bucket, and for a compacted topic."),
+            "Whether old records go to the bucket of tiered storage. It is refused without a bucket."),
         new ConfigKey("retention.bytes", Long, "-1", Any,
             "The oldest segments of a partition are deleted while it is larger than this many bytes; -1 for no bound.")
             { BrokerSynonyms = [new("log.retention.bytes")] },

@@ -56,6 +56,11 @@ internal sealed class LogReader(IPartitionLog log)
             return nothing;
         }
 
+        if (request.Offset < view.Tier?.Bounds.CleanedBelow)
+        {
+            return ReadTiered(view, request, nothing, upTo);
+        }
+
         var markersFrom = log.MarkersRemovedBelow;
         var read = log.Read(request.Offset, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
         // Some clients cannot get past an answer without a record. A batch that compaction has emptied is a bare header, so the length tells when to look.
@@ -65,9 +70,9 @@ internal sealed class LogReader(IPartitionLog log)
             read = log.Read(first, upTo, Math.Max(request.MaxBytes, 0), request.AtLeastOneBatch);
         }
 
-        if (read.Fault != LogFault.None && view.Tier is { } tier && request.Offset < log.StartOffset)
+        if (read.Fault != LogFault.None && view.Tier is not null && request.Offset < log.StartOffset)
         {
-            return new TieredReader(log, view, tier).Read(nothing, request, upTo);
+            return ReadTiered(view, request, nothing, upTo);
         }
 
         if (read.Fault != LogFault.None)
@@ -156,6 +161,14 @@ internal sealed class LogReader(IPartitionLog log)
         _ when asked == view.LeaderEpoch => new EpochEnd(asked, view.EndOffset),
         _ => log.EndOfEpoch(asked),
     };
+
+    private PartitionRead ReadTiered(ReadView view, in PartitionReadRequest request, in PartitionRead nothing, Offset upTo)
+    {
+        var read = new TieredReader(log, view, view.Tier!).Read(nothing, request, upTo);
+        return read.Records is null && read.NextOffset > request.Offset
+            ? Read(view, request with { Offset = Offset.Min(read.NextOffset, upTo), LastFetchedEpoch = LeaderEpoch.None })
+            : read;
+    }
 
     private OffsetLookup ListInBothTiers(ReadView view, TierView tier, long timestamp, Offset upTo, long searchBytes) =>
         new TieredReader(log, view, tier).ListOffset(timestamp, upTo, searchBytes, offset => EpochOf(view, offset));

@@ -10,8 +10,10 @@ namespace FlyMQ.Partitions.Replication;
 internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
 {
     /// <summary>How far the other replicas are told that this one has cleaned.</summary>
+    /// <remarks>A tiered one tells nothing, because it may have uploaded a value before it removed it.</remarks>
     public static Offset CleanUpToOf(Partition partition) =>
-        partition.Assignment is not { HasGenerations: true } ? partition.Log.CleanUpTo
+        partition.Remote is not null ? Offset.Zero
+        : partition.Assignment is not { HasGenerations: true } ? partition.Log.CleanUpTo
         : partition.Confirmed is { } confirmed && confirmed.Cuts == partition.Cuts
             ? Offset.Min(confirmed.CleanUpTo, partition.Log.CleanUpTo)
         : Offset.Zero;
@@ -28,7 +30,7 @@ internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
     {
         // In this order, because a cut or a pass may end in between.
         var cuts = partition.Cuts;
-        var cleanUpTo = partition.Log.IsPlain ? partition.Log.CleanUpTo : Offset.Zero;
+        var cleanUpTo = partition is { Log.IsPlain: true, Remote: null } ? partition.Log.CleanUpTo : Offset.Zero;
         return cleanUpTo > CleanUpToOf(partition) || IsAwaitedBy(partition) ? new(cleanUpTo, cuts) : null;
     }
 }

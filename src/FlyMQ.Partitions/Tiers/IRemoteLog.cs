@@ -1,6 +1,7 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Retention;
 
 namespace FlyMQ.Partitions.Tiers;
@@ -15,6 +16,9 @@ internal interface IRemoteLog
     TierBounds Bounds { get; }
 
     LocalRetention LocalRetention { get; }
+
+    /// <summary>What this node has compacted in the bucket. Null while nothing is written there.</summary>
+    CleaningFigures? Cleaning { get; }
 
     /// <inheritdoc cref="ILogListener.OnExpired"/>
     void OnExpired(LogConfig config, Offset below);
@@ -40,6 +44,9 @@ internal interface IRemoteLog
     /// <summary>The time of a record, estimated from the manifest; null if that is not in memory. Downloads nothing.</summary>
     BatchPlace? Estimate(Offset offset);
 
+    /// <summary>The least number of offsets in a range that have no record, by the manifest. Downloads nothing.</summary>
+    long EstimateRemoved(Offset from, Offset upTo);
+
     /// <summary>The producers at the tiered end; null if the bucket does not give them now.</summary>
     Task<ProducerSnapshot?> LoadProducersAsync();
 
@@ -48,13 +55,16 @@ internal interface IRemoteLog
 }
 
 /// <param name="Records">Null after an error, while <paramref name="IsLoading"/>, and if no batch fits.</param>
+/// <param name="NextOffset">Without records, a later offset says that compaction has left none below it.</param>
 /// <param name="Aborted">The aborted transactions that overlap the records.</param>
+/// <param name="Count">The number of records.</param>
 internal readonly record struct RemoteRead(
     ErrorCode Error,
     bool IsLoading = false,
     IRecordsSource? Records = null,
     Offset NextOffset = default,
-    IReadOnlyList<AbortedTransaction>? Aborted = null
+    IReadOnlyList<AbortedTransaction>? Aborted = null,
+    int Count = 0
 );
 
 /// <param name="Error">OFFSET_NOT_AVAILABLE while something is missing in memory.</param>

@@ -12,6 +12,9 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
     public LeaderEpoch ResetEpoch { get; init; }
 
+    /// <summary>The bucket is compacted below it. Its tombstones there may go, so no local record there is served.</summary>
+    public Offset CleanedBelow { get; init; }
+
     public bool HasRecords => Start < End;
 
     /// <summary>Every leader's log reaches this far, and the next upload begins here.</summary>
@@ -39,4 +42,8 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
 
 /// <summary>A tiered partition's part of a <see cref="ReadView"/>.</summary>
 /// <param name="Loads">Rises when a download has ended, so that waiting readers look again.</param>
-internal sealed record TierView(IRemoteLog Remote, TierBounds Bounds, Offset LocalStart, int Loads);
+internal sealed record TierView(IRemoteLog Remote, TierBounds Bounds, Offset LocalStart, int Loads)
+{
+    /// <summary>Clients get earlier records from the bucket.</summary>
+    public Offset ServedFrom => Offset.Max(LocalStart, Bounds.CleanedBelow);
+}

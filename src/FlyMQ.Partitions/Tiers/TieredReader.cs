@@ -13,6 +13,7 @@ internal readonly struct TieredReader(IPartitionLog log, ReadView view, TierView
 
     /// <summary>Records and aborted transactions come from the bucket alone.</summary>
     /// <param name="nothing">The answer without records.</param>
+    /// <returns>Without records, a later next offset says that the read has to go on there.</returns>
     public PartitionRead Read(in PartitionRead nothing, in PartitionReadRequest request, Offset upTo)
     {
         if (!view.IsLeader)
@@ -26,12 +27,14 @@ internal readonly struct TieredReader(IPartitionLog log, ReadView view, TierView
             {
                 Error = read.Error,
                 IsLoading = read.IsLoading,
+                NextOffset = read.NextOffset > request.Offset ? read.NextOffset : NoOffset,
             }
             : nothing with
             {
                 Records = read.Records,
                 NextOffset = read.NextOffset,
                 Aborted = request.ReadCommitted ? read.Aborted! : [],
+                TieredRecords = read.Count,
             };
     }
 
@@ -40,7 +43,7 @@ internal readonly struct TieredReader(IPartitionLog log, ReadView view, TierView
     public OffsetLookup ListOffset(long timestamp, Offset upTo, long maxBytes, Func<Offset, LeaderEpoch> localEpochOf)
     {
         var (start, bounds) = (view.LogStartOffset, tier.Bounds);
-        var local = Offset.Max(start, tier.LocalStart);
+        var local = view.LocalStartOffset;
         var isTiered = start < bounds.End;
         return timestamp switch
         {

@@ -4,16 +4,18 @@ namespace FlyMQ.Storage.Compaction;
 
 /// <summary>Decides what stays of each batch of a log, in the order of their offsets. It has no file and no clock.</summary>
 /// <param name="keys">The last offsets of the keys below <see cref="CleaningRules.UpTo"/>.</param>
+/// <param name="epochBefore">That of the batch before the first; null at the log's start.</param>
 internal sealed class BatchCleaner(
     CleaningRules rules,
     KeyMap keys,
     TransactionOutcomes transactions,
-    KnownProducers producers
+    KnownProducers producers,
+    LeaderEpoch? epochBefore = null
 ) : IDisposable
 {
     private readonly BatchThinner _thinner = new();
     private readonly List<Range> _kept = [];
-    private LeaderEpoch? _epoch;
+    private LeaderEpoch? _epoch = epochBefore;
 
     /// <summary>What the tombstones and markers that have stayed so far wait for.</summary>
     public PendingRemovals Removals { get; private set; } = PendingRemovals.None;

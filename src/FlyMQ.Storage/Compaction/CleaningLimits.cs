@@ -18,4 +18,7 @@ public readonly record struct CleaningLimits(Offset LastStableOffset, Offset Hig
     /// their markers. Otherwise <see cref="CleanOnOthers"/> counts only logs that are <see cref="IPartitionLog.IsPlain"/>.
     /// </summary>
     public bool KeepsTransactions { get; init; }
+
+    /// <summary>The log gets no pass. Its last segment is still closed for <c>max.compaction.lag.ms</c>.</summary>
+    internal bool IsCleanedInBucket { get; init; }
 }

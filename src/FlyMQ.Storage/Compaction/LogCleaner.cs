@@ -183,7 +183,7 @@ internal sealed class LogCleaner(
             Commit(log.Settled.CloseSegment);
         }
 
-        if (log.State.Segments is not [_, .., var last] segments)
+        if (limits.IsCleanedInBucket || log.State.Segments is not [_, .., var last] segments)
         {
             state.Figures = state.Figures with { DirtyRatio = 0 };
             return false;

@@ -23,6 +23,19 @@ internal sealed class TransactionOutcomes(
     private Offset _fullAt = new(long.MaxValue);
     private int _remembered;
 
+    /// <summary>For batches whose transactions are all decided. Only <see cref="IsAborted"/> may be asked.</summary>
+    /// <param name="aborted">In the order of their markers.</param>
+    public static TransactionOutcomes Of(IEnumerable<AbortedTransaction> aborted)
+    {
+        var outcomes = new TransactionOutcomes(static _ => [], maxTransactions: 0, static _ => true);
+        foreach (var (producerId, first, marker, _) in aborted)
+        {
+            outcomes.NoteAborted(producerId, first, marker);
+        }
+
+        return outcomes;
+    }
+
     /// <summary>Called for the transactional batches with records, in the order of their offsets.</summary>
     /// <returns>False if the batch's marker is not known.</returns>
     public bool TryDecide(in RecordBatchHeader batch)
@@ -91,11 +104,16 @@ internal sealed class TransactionOutcomes(
             return;
         }
 
-        if (!_aborted.TryGetValue(marker.ProducerId, out var ranges))
+        NoteAborted(marker.ProducerId, first, marker.BaseOffset);
+    }
+
+    private void NoteAborted(long producerId, Offset first, Offset marker)
+    {
+        if (!_aborted.TryGetValue(producerId, out var ranges))
         {
-            _aborted[marker.ProducerId] = ranges = new(1);
+            _aborted[producerId] = ranges = new(1);
         }
 
-        ranges.Add((first, marker.BaseOffset));
+        ranges.Add((first, marker));
     }
 }

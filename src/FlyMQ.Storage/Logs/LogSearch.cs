@@ -45,6 +45,20 @@ internal sealed class LogSearch(LogState state, PartitionLogMetrics metrics, Tim
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.AgedBelow"/>
+    public Offset AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs)
+    {
+        (Segment[] Segments, Offset End, long Bytes, bool IsSettled) now;
+        lock (state.Gate)
+        {
+            now = (state.Segments, state.TailStartOffset, state.SizeInBytes, state.Tail.Count == 0);
+        }
+
+        var limits = new LogConfig { RetentionMs = ageMs, RetentionBytes = newerBytes };
+        var aged = RetentionRules.Expired(now.Segments, limits, from, now.End, now.End, now.Bytes, nowMs, now.IsSettled);
+        return Offset.Max(from, aged < now.Segments.Length ? now.Segments[aged].BaseOffset : now.End);
+    }
+
     /// <inheritdoc cref="IPartitionLog.Locate"/>
     public BatchPlace? Locate(Offset offset, bool mayReadFiles)
     {

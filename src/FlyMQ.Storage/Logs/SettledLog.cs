@@ -280,8 +280,8 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         return Drop(start.StartOffset, start.FirstSegment);
     }
 
-    private int Expired(LogConfig config, Offset upTo, long nowMs) =>
-        RetentionRules.Expired(state.Segments, config, state.StartOffset, upTo, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
+    private int Expired(LogConfig config, Offset upTo, long nowMs, Offset unusedBelow = default) =>
+        RetentionRules.Expired(state.Segments, config, Offset.Max(state.StartOffset, unusedBelow), upTo, state.EndOffset, state.SizeInBytes, nowMs, tailIsEmpty: state.Tail.Count == 0);
 
     private long BytesBelowStart()
     {
@@ -320,7 +320,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
     {
         // Outside of the gate: times may have to be read from files. Nobody but the settler changes the list.
         var config = log.AppliesRetention ? log.Config : OnlyBelowStart;
-        var upTo = state.HighWatermark;
+        var (upTo, unusedBelow) = (state.HighWatermark, Offset.Zero);
         if (log.Listener is { LocalRetention: { } local } tiered)
         {
             if (Expired(config, upTo, nowMs) is > 0 and var expired)
@@ -330,9 +330,10 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
 
             config = config with { Delete = true, RetentionMs = local.Ms, RetentionBytes = local.Bytes };
             upTo = Offset.Min(upTo, Offset.Max(local.SavedBelow, state.StartOffset));
+            unusedBelow = local.CleanedBelow;
         }
 
-        var doomed = Expired(config, upTo, nowMs);
+        var doomed = Expired(config, upTo, nowMs, unusedBelow);
         if (doomed == 0)
         {
             return 0;

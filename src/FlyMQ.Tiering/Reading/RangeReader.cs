@@ -11,57 +11,58 @@ internal sealed class RangeReader(Partition partition, NodeTiers tiers, CachedOb
 {
     private const int MaxAhead = 16;
 
-    /// <summary>Null if <see cref="CachedObjects.IsIncomplete"/>.</summary>
+    /// <summary>Begins at the next record or marker, because some clients cannot get past an answer without one.</summary>
+    /// <returns>Null if <see cref="CachedObjects.IsIncomplete"/>.</returns>
     public RemoteRead? Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch)
     {
-        var range = objects.Ranges(manifest, entry => entry.End > from).FirstOrDefault();
-        if (!objects.IsIncomplete && !(range?.Base <= from))
+        var next = from;
+        foreach (var range in objects.Ranges(manifest, entry => entry.End > from))
         {
-            var gap = new ObjectStoreException(ObjectFault.Damaged, $"The manifest has no range with offset {from}.");
-            tiers.Parts.Events.Failed(TierWork.Download, gap, partition);
-            return new RemoteRead(ErrorCode.KafkaStorageError);
+            if (range.Base > next)
+            {
+                return Gap(next);
+            }
+
+            if (objects.IndexOf(range) is not { } index)
+            {
+                return null;
+            }
+
+            for (var place = index.PlaceOf(from); place < index.Blocks.Length; place++)
+            {
+                var block = index.Blocks[place];
+                if (block.End - block.EmptyOffsets > next || block.End >= upTo)
+                {
+                    return Read(range, index, place, new Wish(from, upTo, maxBytes, atLeastOneBatch));
+                }
+
+                next = block.End;
+            }
+
+            next = range.End;
         }
 
-        if (range is null || objects.IndexOf(range) is not { } index)
-        {
-            return null;
-        }
-
-        var place = index.PlaceOf(from);
-        if (objects.BlockOf(range, index, place) is not var (bytes, entry, isFirstRead))
-        {
-            return null;
-        }
-
-        var (start, length, next) = Slice(bytes, from, upTo, maxBytes, atLeastOneBatch);
-        var records = length == 0 ? null : new CachedRecords(tiers.Cache, entry, bytes, start, length);
-        if (isFirstRead)
-        {
-            FetchAhead(index.Blocks[place].End, entry.Ahead);
-        }
-
-        return new RemoteRead(ErrorCode.None, IsLoading: false, records, next, index.AbortedBetween(from, next));
+        return objects.IsIncomplete ? null
+            : next == from ? Gap(from)
+            : new RemoteRead(ErrorCode.None, NextOffset: next);
     }
 
-    private static (int Start, int Length, Offset Next) Slice(
-        byte[] block,
-        Offset from,
-        Offset upTo,
-        int maxBytes,
-        bool atLeastOneBatch
-    )
+    private static (int Start, int Length, Offset Next, int Count) Slice(byte[] block, Wish wish)
     {
-        var (start, length, next) = (0, 0, from);
-        for (var reader = new RecordBatchReader(block); reader.MoveNext() && reader.Header.NextOffset <= upTo; )
+        var (start, length, next, count) = (0, 0, wish.From, 0L);
+        for (var reader = new RecordBatchReader(block); reader.MoveNext() && reader.Header.NextOffset <= wish.UpTo; )
         {
-            var size = reader.Header.SizeInBytes;
-            if (reader.Header.NextOffset <= from)
+            var (header, size) = (reader.Header, reader.Header.SizeInBytes);
+            // The last readable batch is sent even without records, so that readers reach the end.
+            var isBare = length == 0 && header.RecordCount == 0 && header.NextOffset < wish.UpTo;
+            if (header.NextOffset <= wish.From || isBare)
             {
                 start += size;
             }
-            else if (length + size <= maxBytes || (length == 0 && atLeastOneBatch))
+            else if (length + size <= wish.MaxBytes || (length == 0 && wish.AtLeastOneBatch))
             {
-                (length, next) = (length + size, reader.Header.NextOffset);
+                (length, next) = (length + size, header.NextOffset);
+                count += Math.Min(header.RecordCount, next - wish.From);
             }
             else
             {
@@ -69,13 +70,39 @@ internal sealed class RangeReader(Partition partition, NodeTiers tiers, CachedOb
             }
         }
 
-        return (start, length, next);
+        return (start, length, next, (int)count);
+    }
+
+    private RemoteRead? Read(ManifestEntry range, RangeIndex index, int place, Wish wish)
+    {
+        if (objects.BlockOf(range, index, place) is not var (bytes, entry, isFirstRead))
+        {
+            return null;
+        }
+
+        var (start, length, next, count) = Slice(bytes, wish);
+        var records = length == 0 ? null : new CachedRecords(tiers.Cache, entry, bytes, start, length);
+        if (isFirstRead)
+        {
+            FetchAhead(index.Blocks[place].End, entry.Ahead);
+        }
+
+        var aborted = index.AbortedBetween(wish.From, next);
+        return new RemoteRead(ErrorCode.None, IsLoading: false, records, next, aborted, count);
+    }
+
+    private RemoteRead Gap(Offset offset)
+    {
+        var gap = new ObjectStoreException(ObjectFault.Damaged, $"The manifest has no range with offset {offset}.");
+        tiers.Parts.Events.Failed(TierWork.Download, gap, partition);
+        return new RemoteRead(ErrorCode.KafkaStorageError);
     }
 
     // Each block that is read doubles the distance, so a reader of one record costs two blocks.
     private void FetchAhead(Offset from, int blocks)
     {
-        var (ahead, localStart) = (new CachedObjects(partition, tiers, isPrefetch: true), partition.Log.StartOffset);
+        var ahead = new CachedObjects(partition, tiers, isPrefetch: true);
+        var localStart = Offset.Max(partition.Log.StartOffset, partition.View.LocalStartOffset);
         var further = Math.Min(2 * blocks, MaxAhead);
         foreach (var range in ahead.Ranges(manifest, entry => entry.End > from))
         {
@@ -95,4 +122,6 @@ internal sealed class RangeReader(Partition partition, NodeTiers tiers, CachedOb
             }
         }
     }
+
+    private readonly record struct Wish(Offset From, Offset UpTo, int MaxBytes, bool AtLeastOneBatch);
 }

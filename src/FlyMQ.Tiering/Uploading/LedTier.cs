@@ -9,7 +9,7 @@ namespace FlyMQ.Tiering.Uploading;
 
 /// <summary>
 /// A tiered partition in one leader epoch of this node: decides when to upload, and what to commit. The upkeep owns
-/// it. An upload that is under way sets only its own outcome.
+/// it. Uploads and the cleaner's steps take turns, because each builds on the pointer. They set only their own outcome.
 /// </summary>
 internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 {
@@ -17,14 +17,33 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     private readonly UploadLag _lag = new(tiers.Parts.Options.MaxLagMs);
     private readonly Backoff _uploads = new(tiers.Parts);
     private readonly Backoff _downloads = new(tiers.Parts);
-    private volatile bool _isUploading;
+    private readonly Lock _gate = new();
+
+    // Under the lock.
+    private bool _isWriting;
+    private bool _hasCleanedLast;
+    private bool _isUploadWaiting;
+
+    // The writer sets it, and the upkeep clears it.
     private volatile TierChange? _uploaded;
+    private volatile ManifestLink? _lastCleaned;
     private bool _isCommitted;
     private (long AtMs, Offset Start) _lastRetention = (long.MinValue, Offset.Zero);
 
     public LeaderEpoch Epoch => epoch;
 
-    /// <summary>The upload that waits for its commit. It is proposed until it has an outcome.</summary>
+    public TieredLog Log => log;
+
+    public bool IsCurrent =>
+        Partition.View is { IsLeader: true } view && view.LeaderEpoch == epoch && Partition.Remote == log;
+
+    /// <summary>The last manifest of the cleaner that is known to have been committed.</summary>
+    public ManifestLink? LastCleaned => _lastCleaned;
+
+    /// <summary>No step of the cleaner waits for its commit, so the pointer tells what is left to clean.</summary>
+    public bool IsSettled => _uploaded?.Manifest?.Rewrites is not { } rewrites || rewrites <= log.Pointer.Rewrites;
+
+    /// <summary>The manifest that waits for its commit. It is proposed until it has an outcome.</summary>
     public TierChange? Uncommitted => _isCommitted ? null : _uploaded;
 
     private Partition Partition => log.Partition;
@@ -32,29 +51,62 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     /// <summary>Takes the outcome of <see cref="Uncommitted"/>.</summary>
     public void OnCommit(bool isAccepted) => (_isCommitted, _uploaded) = (isAccepted, isAccepted ? _uploaded : null);
 
+    /// <summary>Lets the next writer begin once the pointer has moved. Called in each round, after the commits.</summary>
+    public void FollowPointer()
+    {
+        var pointer = log.Pointer;
+        lock (_gate)
+        {
+            if (_uploaded is { } uploaded && uploaded.Revision != pointer.Revision)
+            {
+                _lastCleaned =
+                    _hasCleanedLast && uploaded.Manifest == pointer.Manifest ? pointer.Manifest : _lastCleaned;
+                (_isCommitted, _uploaded) = (false, null);
+            }
+        }
+    }
+
+    /// <summary>True if a step of the cleaner may begin. <see cref="EndWriting"/> has to follow then.</summary>
+    public bool TryBeginCleaning()
+    {
+        lock (_gate)
+        {
+            var begins = !_isWriting && _uploaded is null && !(_hasCleanedLast && _isUploadWaiting);
+            (_isWriting, _hasCleanedLast) = (_isWriting || begins, _hasCleanedLast || begins);
+            return begins;
+        }
+    }
+
+    /// <param name="change">Null if there is nothing to commit.</param>
+    public void EndWriting(TierChange? change)
+    {
+        lock (_gate)
+        {
+            (_uploaded, _isWriting) = (change, false);
+        }
+    }
+
     /// <summary>True if an upload is due. <see cref="UploadAsync"/> has to follow then.</summary>
     /// <param name="mayUpload">The cluster has a catalog, and no stranger.</param>
     public bool TryBeginUpload(bool mayUpload)
     {
         var view = Partition.View;
-        if (_uploaded is { } uploaded && uploaded.Revision != log.Pointer.Revision)
+        var eligible = EligibleUpTo(view);
+        log.LagMs = log.Config.Uploads ? _lag.Measure(NextOf(view), eligible, _parts.MonotonicMs()) : 0;
+        var isDue = mayUpload && _uploads.IsOver && NextOf(view) < DueUpTo(eligible);
+        lock (_gate)
         {
-            (_isCommitted, _uploaded) = (false, null);
+            var begins = isDue && !_isWriting && _uploaded is null;
+            _isUploadWaiting = isDue && !begins;
+            (_isWriting, _hasCleanedLast) = (_isWriting || begins, _hasCleanedLast && !begins);
+            return begins;
         }
-
-        log.LagMs = log.Config.Uploads ? _lag.Measure(NextOf(view), view.LastStableOffset, _parts.MonotonicMs()) : 0;
-        var isDue = mayUpload && !_isUploading && _uploaded is null && _uploads.IsOver && NextOf(view) < DueUpTo(view);
-        if (isDue)
-        {
-            _isUploading = true;
-        }
-
-        return isDue;
     }
 
     /// <param name="findBucket">Fails unless this node's bucket is the cluster's.</param>
     public async Task UploadAsync(UploadSlots slots, Func<Task> findBucket)
     {
+        TierChange? uploaded = null;
         try
         {
             await findBucket().ConfigureAwait(false);
@@ -62,8 +114,8 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
             var (pointer, view) = (log.Pointer, Partition.View);
             if (view.LeaderEpoch == epoch && Partition.Remote == log)
             {
-                _uploaded = await new Upload(tiers, slots, Partition, pointer, view)
-                    .RunAsync(DueUpTo(view))
+                uploaded = await new Upload(tiers, slots, Partition, pointer, view)
+                    .RunAsync(DueUpTo(EligibleUpTo(view)))
                     .ConfigureAwait(false);
                 _uploads.NoteSuccess();
             }
@@ -79,7 +131,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
         }
         finally
         {
-            _isUploading = false;
+            EndWriting(uploaded);
         }
     }
 
@@ -125,8 +177,36 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 
     private Offset NextOf(ReadView view) => Offset.Max(log.Bounds.Next, view.LogStartOffset);
 
-    private Offset DueUpTo(ReadView view) =>
+    private Offset DueUpTo(Offset eligible) =>
         !log.Config.Uploads || Partition.Log.FenceReason is not null ? Offset.Zero
-        : log.LagMs >= _parts.Options.MaxLagMs ? view.LastStableOffset
-        : Offset.Min(view.LastStableOffset, Partition.Log.ClosedBelow);
+        : log.LagMs >= _parts.Options.MaxLagMs ? eligible
+        : Offset.Min(eligible, Partition.Log.ClosedBelow);
+
+    /// <summary>The end of the stable records that <c>remote.copy.lag.*</c> does not hold back.</summary>
+    private Offset EligibleUpTo(ReadView view)
+    {
+        // Only uploaded records are compacted, so max.compaction.lag.ms allows no delay.
+        if (
+            log.Config is not { Uploads: true, DelaysUploads: true } config
+            || Partition.Log.Config.Compaction?.MaxLagMs < long.MaxValue
+        )
+        {
+            return view.LastStableOffset;
+        }
+
+        try
+        {
+            var (ms, bytes) = config.CopyLag;
+            return Offset.Min(
+                view.LastStableOffset,
+                Partition.Log.AgedBelow(NextOf(view), ms, bytes, Partition.NowMs())
+            );
+        }
+        catch (IOException e)
+        {
+            // An early upload does no harm.
+            _parts.Events.Failed(TierWork.Upload, e, Partition);
+            return view.LastStableOffset;
+        }
+    }
 }

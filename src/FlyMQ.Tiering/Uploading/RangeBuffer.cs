@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Replication;
@@ -70,51 +69,9 @@ internal sealed class RangeBuffer(Offset from, byte[] slot, TieringOptions optio
     /// <summary>Makes the index, and the range's entry in the manifest. May read files.</summary>
     /// <param name="view">Its last stable offset is not below the range's end.</param>
     /// <exception cref="IOException"/>
-    public (ManifestEntry Entry, ReadOnlyMemory<byte> Index) Describe(
-        Partition partition,
-        ReadView view,
-        ObjectId id,
-        long nowMs
-    )
+    public RangeObjects Describe(Partition partition, ReadView view, ObjectId id, long nowMs)
     {
-        var blocks = ImmutableArray.CreateBuilder<Block>();
-        var block = new Block(from, Position: 0, Bytes: 0, MaxTimestampMs: -1, Crc: 0);
-        var hasUntimed = false;
-        for (var reader = new RecordBatchReader(Data); reader.MoveNext(); )
-        {
-            var header = reader.Header;
-            if (block.Bytes > 0 && block.Bytes + header.SizeInBytes > options.BlockBytes)
-            {
-                blocks.Add(WithCrc(block));
-                block = block with { Position = block.Position + block.Bytes, Bytes = 0, MaxTimestampMs = -1 };
-            }
-
-            hasUntimed |= header.MaxTimestamp < 0;
-            block = block with
-            {
-                End = header.NextOffset,
-                Bytes = block.Bytes + header.SizeInBytes,
-                MaxTimestampMs = Math.Max(block.MaxTimestampMs, header.MaxTimestamp),
-            };
-        }
-
-        blocks.Add(WithCrc(block));
         var aborted = view.Aborted.Between(Offset.Max(from, partition.Log.MarkersRemovedBelow), End);
-        var index = ObjectFrame.Encode(
-            ObjectKind.Index,
-            id,
-            new RangeIndex(blocks.ToImmutable(), [.. aborted]),
-            RangeIndex.Write
-        );
-        RecordBatchHeader.TryRead(Data.Span, out var first);
-        var (firstMs, maxMs) = (Storage.BatchPlace.Of(first, 0).TimestampMs, blocks.Max(each => each.MaxTimestampMs));
-        var retainedFromMs = hasUntimed ? Math.Max(maxMs, nowMs) : maxMs;
-        return (new(IsPage: false, id, from, End, Data.Length, index.Length, firstMs, maxMs, retainedFromMs), index);
+        return RangeObjects.Of(id, from, Data, aborted, options.BlockBytes, nowMs);
     }
-
-    private Block WithCrc(Block block) =>
-        block with
-        {
-            Crc = Crc32C.Compute(Data.Span.Slice(block.Position, block.Bytes)),
-        };
 }

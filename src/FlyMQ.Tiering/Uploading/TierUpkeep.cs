@@ -4,12 +4,13 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Cleaning;
 
 namespace FlyMQ.Tiering.Uploading;
 
 /// <summary>
-/// A node's work for its tiered partitions: uploads, commits, retention, and the restart of a leader that the bucket
-/// contradicts. One loop calls it, a round at a time. A round never waits for the bucket.
+/// A node's work for its tiered partitions: uploads, compaction, commits, retention, and the restart of a leader that
+/// the bucket contradicts. One loop calls it, a round at a time. A round never waits for the bucket.
 /// </summary>
 internal sealed class TierUpkeep(NodeTiers tiers)
 {
@@ -19,6 +20,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
 
     private readonly TierParts _parts = tiers.Parts;
     private readonly UploadSlots _slots = new(RangesInMemory, tiers.Parts.Options.RangeBytes);
+    private readonly BucketCleaner _cleaner = new(tiers);
     private readonly ConcurrentQueue<LedTier> _due = new();
     private readonly List<Task> _uploaders = [];
     private readonly Dictionary<TieredLog, Task> _restarts = [];
@@ -67,6 +69,13 @@ internal sealed class TierUpkeep(NodeTiers tiers)
             await CommitAsync().ConfigureAwait(false);
         }
 
+        foreach (var each in led.Values)
+        {
+            each.FollowPointer();
+        }
+
+        // The cleaner first, or a partition with a backlog would never be compacted.
+        _cleaner.RunOnce(led);
         BeginUploads(mayUpload: _parts.Image().Tiers is { Catalog: not null, Stranger: null });
         foreach (var partition in led.Keys.Select(log => log.Partition))
         {
@@ -79,7 +88,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     }
 
     /// <summary>Waits for the work that goes on between rounds. Called once <see cref="TierParts.Stopping"/> is cancelled.</summary>
-    public Task EndAsync() => Task.WhenAll([.. _uploaders, .. _restarts.Values]);
+    public Task EndAsync() => Task.WhenAll([.. _uploaders, .. _restarts.Values, _cleaner.EndAsync()]);
 
     // Throws what that work has not expected.
     private void CollectEnded()

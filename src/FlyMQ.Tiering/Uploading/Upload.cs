@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tiers;
@@ -21,7 +20,7 @@ internal sealed class Upload(
 )
 {
     private readonly TierParts _parts = tiers.Parts;
-    private readonly long _version = tiers.Parts.Image().Version;
+    private readonly ObjectWriter _writer = new(tiers, partition.Id);
     private readonly long _nowMs = partition.NowMs();
     private readonly List<ManifestEntry> _ranges = [];
     private readonly List<EpochStart> _epochs = [];
@@ -45,14 +44,15 @@ internal sealed class Upload(
             return null;
         }
 
-        var entries = await PutPagesAsync([.. before.Entries, .. _ranges]).ConfigureAwait(false);
-        var (id, end) = (NewId(), _ranges[^1].End);
-        var manifest = new Manifest(entries, [.. _epochs], producers.Snapshot());
-        var bytes = ObjectFrame.Encode(ObjectKind.Manifest, id, manifest, Manifest.Write);
-        await PutAsync(end, id, ObjectKind.Manifest, bytes).ConfigureAwait(false);
+        var manifest = new Manifest([.. before.Entries, .. _ranges], [.. _epochs], producers.Snapshot());
+        var (id, bytes) = await _writer.PutManifestAsync(manifest).ConfigureAwait(false);
         return new TierChange(partition.Id, view.LeaderEpoch, pointer.Revision, start)
         {
-            Manifest = new ManifestLink(id, bytes.Length, end, _epochs[^1].Epoch),
+            Manifest = new ManifestLink(id, bytes, manifest.End, _epochs[^1].Epoch)
+            {
+                CleanedBelow = pointer.CleanedBelow,
+                Rewrites = pointer.Rewrites,
+            },
             Bytes = _ranges.Sum(range => range.Bytes),
         };
     }
@@ -92,17 +92,17 @@ internal sealed class Upload(
             {
                 var slot = await slots.TakeAsync().ConfigureAwait(false);
                 var range = new RangeBuffer(from, slot, _parts.Options);
-                (ManifestEntry Entry, ReadOnlyMemory<byte> Index)? read = null;
+                RangeObjects? read = null;
                 try
                 {
                     read = await ReadAsync(range, upTo, producers).ConfigureAwait(false);
                 }
                 finally
                 {
-                    puts.Add(PutRangeAsync(range, slot, read));
+                    puts.Add(PutRangeAsync(slot, read));
                 }
 
-                if (read is not var (entry, _))
+                if (read is not { Entry: var entry })
                 {
                     break;
                 }
@@ -117,14 +117,10 @@ internal sealed class Upload(
         }
     }
 
-    private async Task<(ManifestEntry Entry, ReadOnlyMemory<byte> Index)?> ReadAsync(
-        RangeBuffer range,
-        Offset upTo,
-        TieredProducers producers
-    )
+    private async Task<RangeObjects?> ReadAsync(RangeBuffer range, Offset upTo, TieredProducers producers)
     {
         _parts.Stopping.ThrowIfCancellationRequested();
-        (ManifestEntry, ReadOnlyMemory<byte>)? described = null;
+        RangeObjects? described = null;
         await _parts
             .OnDiskAsync(() =>
             {
@@ -139,28 +135,20 @@ internal sealed class Upload(
                     }
                 }
 
-                described = range.Data.IsEmpty ? null : range.Describe(partition, view, NewId(), _nowMs);
+                described = range.Data.IsEmpty ? null : range.Describe(partition, view, _writer.NewId(), _nowMs);
             })
             .ConfigureAwait(false);
         return described;
     }
 
     /// <summary>Gives the slot back in any case.</summary>
-    private async Task PutRangeAsync(
-        RangeBuffer range,
-        byte[] slot,
-        (ManifestEntry Entry, ReadOnlyMemory<byte> Index)? read
-    )
+    private async Task PutRangeAsync(byte[] slot, RangeObjects? range)
     {
         try
         {
-            if (read is var (entry, index))
+            if (range is not null)
             {
-                await Task.WhenAll(
-                        PutAsync(entry.Base, entry.Id, ObjectKind.Data, range.Data),
-                        PutAsync(entry.Base, entry.Id, ObjectKind.Index, index)
-                    )
-                    .ConfigureAwait(false);
+                await _writer.PutRangeAsync(range).ConfigureAwait(false);
             }
         }
         finally
@@ -168,23 +156,4 @@ internal sealed class Upload(
             slots.GiveBack(slot);
         }
     }
-
-    private async Task<ImmutableArray<ManifestEntry>> PutPagesAsync(ImmutableArray<ManifestEntry> entries)
-    {
-        var size = _parts.Options.RangesOfPage;
-        for (var pages = entries.Count(entry => entry.IsPage); entries.Length - pages > size; pages++)
-        {
-            var (id, ranges) = (NewId(), entries.Slice(pages, size));
-            var bytes = ObjectFrame.Encode(ObjectKind.Page, id, ranges, ManifestEntry.WriteAll);
-            await PutAsync(ranges[0].Base, id, ObjectKind.Page, bytes).ConfigureAwait(false);
-            entries = entries.RemoveRange(pages, size).Insert(pages, ManifestEntry.OfPage(id, ranges, bytes.Length));
-        }
-
-        return entries;
-    }
-
-    private async Task PutAsync(Offset offset, ObjectId id, ObjectKind kind, ReadOnlyMemory<byte> bytes) =>
-        await tiers.Bucket.PutAsync(tiers.Bucket.Keys.Of(partition.Id, offset, id, kind), bytes).ConfigureAwait(false);
-
-    private ObjectId NewId() => new(_version, _parts.NewId());
 }

@@ -111,11 +111,13 @@ internal sealed class TieredBroker : ShareBroker
             NewObjectStore = () => Store,
             ObjectPrefix = "brokers",
             Tiering = Options,
+            CleanerNow = static () => new() { BackoffMs = 10 },
         };
 
     protected override Storage.LogStoreOptions Change(Storage.LogStoreOptions options) =>
         options with
         {
             RetentionCheckIntervalMs = 20,
+            Cleaner = new() { BackoffMs = 20 },
         };
 }

@@ -13,9 +13,10 @@ public sealed class TieredTopicTests
     private const string Topic = "orders";
 
     [Theory]
+    [InlineData("local.retention.ms=5 remote.copy.lag.ms=6", "remote.copy.lag.ms=6 exceeds local.retention.ms=5.")]
     [InlineData(
-        "cleanup.policy=compact",
-        "A topic with cleanup.policy=compact cannot have remote.storage.enable=true."
+        "local.retention.bytes=5 remote.copy.lag.bytes=6",
+        "remote.copy.lag.bytes=6 exceeds local.retention.bytes=5."
     )]
     [InlineData(
         "retention.ms=1000 local.retention.ms=1001",
@@ -116,6 +117,44 @@ public sealed class TieredTopicTests
         Assert.Equal("young", await FirstValueAsync(client, 2));
         await client.DeleteAsync(Topic);
         await TieredBroker.UntilAsync(() => !broker.ObjectsOf(id).Any(), "the sweep");
+    }
+
+    [Fact]
+    public async Task A_segment_waits_for_its_upload_until_it_is_old_enough_or_enough_bytes_follow_it()
+    {
+        await using var broker = await TieredBroker.StartAsync();
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync(
+            Topic,
+            1,
+            TieredBroker.Tiered[0],
+            ("retention.ms", "-1"),
+            ("remote.copy.lag.ms", "3600000"),
+            ("remote.copy.lag.bytes", "5000")
+        );
+        var hourAgoMs = Batches.NowMs() - 3_601_000;
+
+        await AppendSegmentsAsync(Batches.At(hourAgoMs), Batches.Of("young"), Batches.OfSize(3000), Batches.Of("a"));
+        Assert.Equal(1, await NextEndAsync(after: 0));
+        await AppendSegmentsAsync(Batches.OfSize(3000));
+        Assert.Equal(2, await NextEndAsync(after: 1));
+        await TieredBroker.SetAsync(client, Topic, ("remote.copy.lag.bytes", "0"));
+        Assert.Equal(5, await NextEndAsync(after: 2));
+
+        async Task AppendSegmentsAsync(params byte[][] batches)
+        {
+            foreach (var batch in batches)
+            {
+                broker.PartitionOf(Topic).Log.EndSegment();
+                await client.AppendAsync(Topic, batch);
+            }
+        }
+
+        async Task<long> NextEndAsync(long after)
+        {
+            await TieredBroker.UntilAsync(() => broker.PointerOf(Topic).End.Value > after, "an upload");
+            return broker.PointerOf(Topic).End.Value;
+        }
     }
 
     [Fact]

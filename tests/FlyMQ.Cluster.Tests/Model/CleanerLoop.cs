@@ -42,7 +42,10 @@ internal sealed class CleanerLoop(BrokerProcess process, LogStore store)
 
     private void Clean()
     {
-        var before = store.Logs.Select(log => (Log: log, log.Cleaning!.Passes, log.MarkersRemovedBelow)).ToList();
+        var before = store
+            .Logs.Where(log => log.Cleaning is not null)
+            .Select(log => (Log: log, log.Cleaning!.Passes, log.MarkersRemovedBelow))
+            .ToList();
         if (store.Failure is null)
         {
             store.CleanOnce();
@@ -69,6 +72,10 @@ internal sealed class CleanerLoop(BrokerProcess process, LogStore store)
                         + $"and its markers up to {log.MarkersRemovedBelow}."
                 );
                 TableCheck.Run(process, ledger);
+                if (process.Local.Open[ledger.Partition]?.Remote is not null)
+                {
+                    _world.Count(Happening.CleanedWithoutUploads);
+                }
             }
         }
     }

@@ -38,7 +38,7 @@ internal static class Describe
             DemoteBroker c => $"{(c.IsDemoted ? "Demote" : "Promote")} {c.BrokerId}.",
             AdvanceGeneration c => $"{c.BrokerId} has generation {c.Generation.Count}.",
             CommitTier c =>
-                $"Tier {string.Join(", ", c.Changes.Select(t => $"{t.Id.Partition} from {t.Start} to [{t.Manifest?.End}] in epoch {t.LeaderEpoch}"))}.",
+                $"Tier {string.Join(", ", c.Changes.Select(t => $"{t.Id.Partition} from {t.Start} to [{t.Manifest?.End}], cleaned below [{t.Manifest?.CleanedBelow}], in epoch {t.LeaderEpoch}"))}.",
             CatalogCommand c => $"{c.GetType().Name} {c.Catalog.Version}.",
             AlterConfigs { Changes: [{ Entries: [var entry] }] } => $"Set {entry.Key}={entry.Value}.",
             _ => $"{command.GetType().Name}.",

@@ -69,4 +69,16 @@ internal enum Happening
     BucketFailure,
     TieringSwitchedOff,
     TrashExpired,
+
+    // These need a topic that is both.
+    BucketCleaned,
+    RangesJoined,
+    PagesJoined,
+    GapAtRangeEnd,
+    TieredTombstoneGone,
+    TieredMarkerGone,
+    TieredAfterLocalCleaning,
+    CleanedWithoutUploads,
+    CleanedRead,
+    TableRead,
 }

@@ -31,6 +31,15 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
     public bool IsIdle => _underWay.Count == 0;
 
+    /// <summary>The logs' configuration. A tiered run may stop their compaction with <c>cleanup.policy</c>.</summary>
+    public LogConfig LogConfig =>
+        _topic?.Configs.GetValueOrDefault("cleanup.policy") == "delete"
+            ? process.Logs.Config with
+            {
+                Compaction = null,
+            }
+            : process.Logs.Config;
+
     private LogStore Store => process.Logs.Store;
 
     public void Start()
@@ -214,7 +223,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
         if (process.Tiering is { } tiering)
         {
             // The last round's retention was allowed for that moment only.
-            partition.Log.Config = process.Logs.Config;
+            partition.Log.Config = LogConfig;
             tiering.Tiers.Configure(partition, _topic!, _config!);
         }
 

@@ -14,6 +14,16 @@ internal sealed class KeyedHistory(World world, Action<string> fail)
     /// <summary>The last record of each key that is outside a transaction, or has a commit marker.</summary>
     public IEnumerable<KeyedRecord> Latest => _latest.Values;
 
+    /// <summary>Those of <see cref="Latest"/> that no transaction replaces which is decided, and lacks only its marker.</summary>
+    public IEnumerable<KeyedRecord> SurelyLatest =>
+        Latest.Where(latest =>
+            !_open
+                .Values.SelectMany(transaction => transaction.Commits ? transaction.Batches : [])
+                .Where(batch => batch.CommittedAt?.Value > latest.Offset)
+                .SelectMany(batch => Enumerable.Range((int)batch.CommittedAt!.Value.Value, batch.Records))
+                .Any(offset => _records[offset].Record.Key == latest.Key)
+        );
+
     public static bool Commits(ReadOnlyMemory<byte> marker, in RecordBatchHeader header)
     {
         Assert.True(ControlRecord.TryReadMarker(marker, header, out var commits, out _));

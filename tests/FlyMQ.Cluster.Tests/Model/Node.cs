@@ -39,7 +39,13 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     public int ExtraFlushMs { get; set; }
 
     /// <summary>The error of the time of day. The monotonic clock stays right.</summary>
-    public long ClockOffsetMs { get; set; }
+    public long ClockOffsetMs
+    {
+        get;
+        set => (field, HasHadWrongClock) = (value, HasHadWrongClock || value != 0);
+    }
+
+    public bool HasHadWrongClock { get; private set; }
 
     /// <summary>A backup is made when the process ends next.</summary>
     public bool CopiesFolderAtExit { get; set; }

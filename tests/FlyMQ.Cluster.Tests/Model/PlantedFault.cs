@@ -37,4 +37,7 @@ public enum PlantedFault
 
     /// <summary>A new replica begins at the tiered end without the manifest's producers.</summary>
     ForgetsTieredProducers,
+
+    /// <summary>The replicas of a tiered topic go on removing tombstones from their own logs.</summary>
+    CleansTieredLog,
 }

@@ -59,6 +59,8 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public Offset MarkersRemovedBelow => log.MarkersRemovedBelow;
 
+    public Storage.Compaction.CleaningFigures? Cleaning => log.Cleaning;
+
     public string? FenceReason => log.FenceReason;
 
     public bool HasRoomToCut => log.HasRoomToCut;
@@ -66,7 +68,12 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     public ILogListener? Listener
     {
         get => log.Listener;
-        set => log.Listener = KeepsTransactionsUnsaid && value is not null ? new KeepingListener(value) : value;
+        set =>
+            log.Listener =
+                value is null ? null
+                : KeepsTransactionsUnsaid ? new KeepingListener(value)
+                : process.Cluster.Settings.Fault == PlantedFault.CleansTieredLog ? new Tiering.CleaningListener(value)
+                : value;
     }
 
     private bool KeepsTransactionsUnsaid =>
@@ -102,6 +109,9 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
         );
 
     long IPartitionLog.BytesFrom(Offset offset) => log.BytesFrom(offset);
+
+    Offset IPartitionLog.AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs) =>
+        log.AgedBelow(from, ageMs, newerBytes, nowMs);
 
     public void Fence(string reason) => log.Fence(reason);
 

@@ -30,6 +30,36 @@ internal sealed class TableCheck(BrokerProcess process, Partition partition, Led
         }
     }
 
+    /// <summary>The records that a client takes from one answer.</summary>
+    public static List<KeyedRecord> CommittedIn(
+        ReadOnlyMemory<byte> batches,
+        IEnumerable<Storage.AbortedTransaction> all
+    )
+    {
+        var listed = new Queue<Storage.AbortedTransaction>(all.OrderBy(aborted => aborted.FirstOffset));
+        HashSet<long> aborting = [];
+        List<KeyedRecord> records = [];
+        for (var reader = new RecordBatchReader(batches); reader.MoveNext(); )
+        {
+            var header = reader.Header;
+            while (listed.TryPeek(out var aborted) && aborted.FirstOffset <= header.LastOffset)
+            {
+                aborting.Add(listed.Dequeue().ProducerId);
+            }
+
+            if (header.IsControl && !KeyedHistory.Commits(reader.Current, header))
+            {
+                aborting.Remove(header.ProducerId);
+            }
+            else if (!header.IsControl && !(header.IsTransactional && aborting.Contains(header.ProducerId)))
+            {
+                records.AddRange(KeyedRecord.AllOf(reader.Current, header));
+            }
+        }
+
+        return records;
+    }
+
     private void Compare()
     {
         var stable = history.LastStableOffset(_view.HighWatermark);
@@ -81,26 +111,7 @@ internal sealed class TableCheck(BrokerProcess process, Partition partition, Led
         var bytes = new ArrayBufferWriter<byte>(records.Length);
         records.CopyTo(bytes);
         var next = ledger.Show(process.Machine, bytes.WrittenMemory, from);
-        var listed = new Queue<Storage.AbortedTransaction>(read.Aborted.OrderBy(aborted => aborted.FirstOffset));
-        HashSet<long> aborting = [];
-        for (var reader = new RecordBatchReader(bytes.WrittenMemory); reader.MoveNext(); )
-        {
-            var header = reader.Header;
-            while (listed.TryPeek(out var aborted) && aborted.FirstOffset <= header.LastOffset)
-            {
-                aborting.Add(listed.Dequeue().ProducerId);
-            }
-
-            if (header.IsControl && !KeyedHistory.Commits(reader.Current, header))
-            {
-                aborting.Remove(header.ProducerId);
-            }
-            else if (!header.IsControl && !(header.IsTransactional && aborting.Contains(header.ProducerId)))
-            {
-                KeyedRecord.AllOf(reader.Current, header).FindAll(r => r.Offset >= from.Value).ForEach(Take);
-            }
-        }
-
+        CommittedIn(bytes.WrittenMemory, read.Aborted).FindAll(r => r.Offset >= from.Value).ForEach(Take);
         return next;
     }
 

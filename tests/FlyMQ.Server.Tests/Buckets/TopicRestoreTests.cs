@@ -1,9 +1,11 @@
+using System.Text;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Server.Tests.Admin.Routes;
 
 namespace FlyMQ.Server.Tests.Buckets;
@@ -62,6 +64,46 @@ public sealed class TopicRestoreTests : IDisposable
         await node.UntilLedAsync(Topic);
         await node.WriteAsync(Topic, "f");
         Assert.Equal([.. Values, "f"], node.Read(Topic));
+    }
+
+    [Fact]
+    public async Task A_compacted_topic_comes_back_and_is_cleaned_further_while_it_reads_its_source()
+    {
+        await using var node = await new TieredNode(_store, ("storage.cleaner_backoff_ms", "10")).StartAsync();
+        await node.Client.CreateAsync(
+            Topic,
+            1,
+            [.. TieredNode.Tiered, ("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1")]
+        );
+        await WriteAsync("a=1", "b=1", "a=2", "c=1");
+        await node.UntilSavedAsync(Topic, end: 4);
+        await node.Client.DeleteAsync(Topic);
+        _store.Refuse((verb, _) => verb == "COPY");
+
+        await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest());
+        await node.UntilLedAsync(Topic);
+        Assert.Equal(["1", "2", "1"], node.Read(Topic));
+        await WriteAsync("b=3");
+        _store.Mend();
+        await TieredNode.UntilAsync(() => !node.Image.Topics[Topic].IsRestoring, "the copies");
+        await node.SweepAsync();
+
+        Assert.Equal(["2", "1", "3"], node.Read(Topic));
+
+        async Task WriteAsync(params string[] records)
+        {
+            using var batch = new RecordBatchBuilder();
+            foreach (var record in records.Select(Encoding.UTF8.GetBytes))
+            {
+                batch.Append(Batches.NowMs(), record[..1], record[2..]);
+            }
+
+            var last = await node.Client.AppendAsync(Topic, batch.Build()) + records.Length - 1;
+            await TieredNode.UntilAsync(
+                () => node.Tiers.Logs().Any(log => log.Partition.View.Tier?.Bounds.CleanedBelow.Value > last),
+                "a pass"
+            );
+        }
     }
 
     [Fact]

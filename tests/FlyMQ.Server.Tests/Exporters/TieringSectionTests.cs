@@ -99,6 +99,7 @@ public sealed class TieringSectionTests : IDisposable
                 """flymq_tiering_failures_total{work="sweep"} 0""",
                 """flymq_tiering_failures_total{work="groups"} 0""",
                 """flymq_tiering_failures_total{work="copy"} 0""",
+                """flymq_tiering_failures_total{work="compaction"} 0""",
                 "flymq_tiering_cache_bytes 0",
                 "flymq_tiering_bad_objects_total 1",
                 age,

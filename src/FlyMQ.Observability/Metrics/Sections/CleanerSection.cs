@@ -76,7 +76,7 @@ internal sealed class CleanerSection : IMetricsSection
     }
 
     private static CleaningFigures[] FiguresOf(IEnumerable<Partition> partitions) =>
-        [.. partitions.Select(partition => partition.Log.Cleaning).OfType<CleaningFigures>()];
+        [.. partitions.Select(partition => partition.Cleaning).OfType<CleaningFigures>()];
 
     private static CleaningFigures Newest(CleaningFigures[] logs) => logs.MaxBy(log => log.LastPassEndMs)!;
 }

@@ -27,9 +27,13 @@ internal sealed class TierChecks
     {
         (_cluster, Bucket) = (cluster, new SimulatedBucket(cluster.World));
         Bucket.Changed += OnChanged;
+        Tables = cluster.Settings.Compaction is null ? null : new BucketTables(cluster.World);
     }
 
     public SimulatedBucket Bucket { get; }
+
+    /// <summary>Null unless the topic is compacted.</summary>
+    public BucketTables? Tables { get; }
 
     public ObjectKeys Keys { get; } = new(Prefix, Guid.Empty);
 
@@ -79,6 +83,11 @@ internal sealed class TierChecks
                 );
             }
 
+            if (Tables is not null && change.Manifest is not null && item.Error == ErrorCode.None)
+            {
+                Tables.Check(ledger, PointerOf(ledger)!, RangesOf(ledger));
+            }
+
             _cluster.World.Count(
                 change.Manifest is null ? Happening.TieredStartRaised
                 : item.Error == ErrorCode.None ? Happening.Upload
@@ -104,6 +113,14 @@ internal sealed class TierChecks
         Walk(ledger, PointerOf(ledger)!, "a pointer")
             .Where(key => key.EndsWith(".data", StringComparison.Ordinal))
             .Sum(key => (long)Bucket.Objects[key].Length);
+
+    /// <summary>The ranges that the quorum's pointer needs.</summary>
+    public List<StoredRange> RangesOf(Ledger ledger)
+    {
+        List<StoredRange> ranges = [];
+        Walk(ledger, PointerOf(ledger)!, "a pointer", ranges);
+        return ranges;
+    }
 
     private static bool IsForeign(ObjectId catalog) => catalog.Random == Guid.AllBitsSet;
 
@@ -135,7 +152,7 @@ internal sealed class TierChecks
                 ?? [],
         ];
 
-    private List<string> Walk(Ledger ledger, TierPointer pointer, string who)
+    private List<string> Walk(Ledger ledger, TierPointer pointer, string who, List<StoredRange>? found = null)
     {
         if (pointer.Manifest is not { } link)
         {
@@ -159,11 +176,13 @@ internal sealed class TierChecks
                 var data = Find(range.Base, range.Id, ObjectKind.Data);
                 if (_compared.Add(needed[^1]))
                 {
-                    Assert.Equal(range.End, ledger.Show(node: 0, data, range.Base));
+                    var shown = ledger.Show(node: 0, data, range.Base);
+                    Assert.True(Tables is null ? shown == range.End : shown <= range.End, $"{range} ends at {shown}.");
                     Assert.Equal(ledger.EpochAt(range.End - 1), manifest.EpochAt(range.End - 1));
                     _cluster.World.Count(entry.IsPage ? Happening.PageWritten : Happening.RangeCompared);
                 }
 
+                found?.Add(new StoredRange(range, data, entry.IsPage ? entry.Id : null));
                 next = range.End;
             }
         }

@@ -20,6 +20,8 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
     /// <summary>The error that has ended it.</summary>
     public ErrorCode Error { get; private set; }
 
+    private bool IsCompacted => process.Cluster.Settings.Compaction is not null;
+
     /// <summary>Reads with <c>read_committed</c> up to the last stable offset or an error. Then it searches by time.</summary>
     public IEnumerable<Wait> Run(Offset from)
     {
@@ -78,6 +80,18 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
                     expected += 1
                 ) { }
 
+                if (IsCompacted && found.Offset > expected)
+                {
+                    // Only the last values of their keys are sure to be there.
+                    Assert.DoesNotContain(ledger.Keys!.SurelyLatest, r =>
+                        r.Offset >= expected.Value
+                        && r.Offset < found.Offset.Value
+                        && r.Value is not null
+                        && r.TimestampMs >= World.StartUnixMs + timeMs
+                    );
+                    expected = found.Offset;
+                }
+
                 Assert.Equal((expected, ledger.EpochAt(expected)), (found.Offset, found.LeaderEpoch));
             }
 
@@ -106,7 +120,7 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
         {
             var header = reader.Header;
             Assert.True(
-                header.BaseOffset <= next,
+                IsCompacted || header.BaseOffset <= next,
                 $"Lost: node {process.Machine} skips from {next} to {header.BaseOffset}."
             );
             while (listed.TryPeek(out var first) && first.FirstOffset <= header.LastOffset)
@@ -118,14 +132,14 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
             {
                 aborting.Remove(header.ProducerId);
             }
-            else if (ledger.BatchAt(header.BaseOffset).Transaction is { } transaction)
+            else if (header.RecordCount > 0 && ledger.BatchAt(header.BaseOffset).Transaction is { } transaction)
             {
                 _world.Count(
                     !transaction.Commits && header.BaseOffset < partition.View.LocalStartOffset
                         ? Happening.TieredAbort
                         : Happening.Read
                 );
-                if (transaction.Commits == aborting.Contains(header.ProducerId))
+                if (transaction.Commits == (header.IsTransactional && aborting.Contains(header.ProducerId)))
                 {
                     ledger.Fail(
                         $"Uncommitted: node {process.Machine} is wrong about the transaction at {header.BaseOffset}."

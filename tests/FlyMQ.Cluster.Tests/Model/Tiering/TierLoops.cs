@@ -26,6 +26,7 @@ internal sealed class TierLoops
                 Prefix = TierChecks.Prefix,
                 Options = options,
                 Producers = new ProducerOptions(),
+                Cleaner = () => process.Cluster.Settings.Cleaner with { BackoffMs = options.RoundMs },
                 Image = () => process.Image,
                 ProposeAsync = process.ProposeAsync,
                 OnDiskAsync = OnDiskAsync,
@@ -94,7 +95,13 @@ internal sealed class TierLoops
         foreach (var tiered in Tiers.Logs())
         {
             var (log, ledger) = (tiered.Partition.Log, _process.Cluster.Ledgers[tiered.Partition.Id.Partition]);
-            log.Config = _checks.Retention(ledger, _process.Logs.Config);
+            log.Config = _checks.Retention(ledger, _process.Local.LogConfig);
+            // A leader with an old image may miss an object that was swept. Nothing else may stop the cleaner.
+            if (tiered.Cleaning?.Failure is { } failure)
+            {
+                Assert.Contains(_checks.Keys.Topics, failure, StringComparison.Ordinal);
+            }
+
             if (Fault == PlantedFault.FreesBeforeCatalog)
             {
                 tiered.OnCatalog(new ObjectId(long.MaxValue, Guid.Empty));

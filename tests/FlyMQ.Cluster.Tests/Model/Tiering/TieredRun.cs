@@ -14,6 +14,8 @@ internal sealed class TieredRun(SimulatedCluster cluster)
     private readonly World _world = cluster.World;
     private readonly TierChecks _checks = cluster.Tiers!;
 
+    private CompactedTiers? Compacted => _checks.Tables is null ? null : field ??= new CompactedTiers(cluster, Await);
+
     public static ClusterSettings Tiered(ClusterSettings settings, World world) =>
         settings with
         {
@@ -43,12 +45,21 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         var bucket = _checks.Bucket;
         (bucket.FailedShare, bucket.SlowShare) = (_world.Any(0, 0.02, 0.1), _world.Any(0, 0.005, 0.03));
         bucket.UsualMs = _world.Any(2, 10, 40);
-        var expiresShare = _world.Any(0, 0, 0.01, 0.1);
+        // A log that was cleaned on the disks is as old as the records that it has left, so the ledger could not say what expires.
+        var isAlwaysTiered = Compacted is not null && _world.Chance(0.3);
+        var expiresShare = Compacted is null || isAlwaysTiered ? _world.Any(0, 0, 0.01, 0.1) : 0;
         _checks.Retention = (ledger, config) =>
             _world.Chance(expiresShare) ? config with { RetentionMs = _world.NowMs - ledger.AllowRetention() } : config;
-        _world.After(_world.Any(0, 0, 3000), () => cluster.SwitchTiering(isOn: true, _world.Any(0, 0, 1500)));
+        var onAtMs =
+            Compacted is null ? _world.Any(0, 0, 3000)
+            : isAlwaysTiered ? 0
+            : _world.Random.Next(8000);
+        _world.After(onAtMs, () =>
+            cluster.SwitchTiering(isOn: true, Compacted is null ? _world.Any(0, 0, 1500) : _world.Any(0, 1500, -1))
+        );
         repeat(_world.Any(3000, 100_000), Interrupt);
-        repeat(_world.Any(4000, 100_000, 100_000), SwitchOff);
+        repeat(_world.Any(4000, 100_000, 100_000), isAlwaysTiered ? () => { } : SwitchOff);
+        Compacted?.Begin(repeat, stopsUploads: !isAlwaysTiered);
         repeat(600, Consume);
     }
 
@@ -58,7 +69,10 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         _checks.Bucket.Mend();
         _checks.Retention = static (_, config) => config;
         cluster.SwitchTiering(isOn: true);
+        Compacted?.Mend();
         Await(() => cluster.Ledgers.All(IsUploaded), "Not all records are uploaded, or their bytes are miscounted");
+        Compacted?.Finish();
+        Await(() => cluster.Ledgers.All(IsUploaded), "The cleaner has miscounted the bytes");
         Await(() => !_checks.Garbage.Any(), "The sweep leaves objects behind");
         foreach (var ledger in cluster.Ledgers)
         {
