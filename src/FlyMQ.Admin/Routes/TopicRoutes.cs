@@ -342,6 +342,7 @@ internal static class TopicRoutes
             Compacted = call.May(AclOperation.DescribeConfigs, Resource.Topic(topic.Name))
                 ? call.Parts.Configs.TopicConfig(call.Image, topic).Compact
                 : null,
+            Mirror = topic.Mirror?.Mirror,
         };
     }
 }

@@ -91,6 +91,11 @@ internal static class TopicCommands
                                 ("Compacted", topic.Compacted is { } compacted ? (Cell)compacted : (Cell)(string?)null),
                                 .. TierFacts(topic),
                             ])
+                            .Add(
+                                topic.Mirror is { } mirror
+                                    ? new Report().Line($"The mirror {mirror} copies it, so it takes no producers.")
+                                    : new Report()
+                            )
                             .Table(grid)
                             .TableIfAny(ConfigGrid(configs))
                     )

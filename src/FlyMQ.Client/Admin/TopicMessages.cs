@@ -40,6 +40,9 @@ public sealed record TopicInfo(
 
     /// <summary>The time that the oldest committed record has waited for its upload.</summary>
     public double? UploadLagSeconds { get; init; }
+
+    /// <summary>The mirror that copies it, so that it takes no producers. Null if there is none.</summary>
+    public string? Mirror { get; init; }
 }
 
 /// <summary>The offsets and the size are null if the leader did not answer.</summary>

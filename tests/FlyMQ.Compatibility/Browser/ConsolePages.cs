@@ -24,6 +24,7 @@ public sealed class ConsolePages
         ("schemas", "orders-value"),
         ("schemas/orders-value", "\"total\""),
         ("schemas/orders-value?from=1", "Version 2 can read"),
+        ("mirrors", "No mirrors"),
         ("cluster/nodes", "free of"),
         ("cluster/clients", "rdkafka"),
         ("cluster/transactions", "No transactions"),

@@ -10,6 +10,7 @@ const SECTIONS = [
   { name: 'topics', label: 'Topics', symbol: 'layer-group', isOffered: always, detail: 'topic' },
   { name: 'groups', label: 'Groups', symbol: 'diagram-project', isOffered: always, detail: 'group' },
   { name: 'schemas', label: 'Schemas', symbol: 'file-code', isOffered: always, detail: 'subject' },
+  { name: 'mirrors', label: 'Mirrors', symbol: 'clone', isOffered: describes, detail: 'mirror' },
   { name: 'cluster', label: 'Cluster', symbol: 'server', isOffered: describes },
   { name: 'slow-requests', label: 'Slow requests', symbol: 'stopwatch', isOffered: describesConfigs },
   { name: 'audit', label: 'Audit trail', symbol: 'shield-halved', isOffered: () => me.audit && describesConfigs() },

@@ -49,6 +49,7 @@ export function openRecord(topic, record, loadWhole, { key_as, value_as, isolati
     [
       h('a.button', { href: address }, 'Read on from here'),
       may(topic, 'Write') &&
+      !topic.mirror &&
         !topic.internal &&
         button('Send again', sendAgain, { symbol: 'rotate-right', kind: 'primary' }),
     ],

@@ -70,7 +70,7 @@ const actions = (topic) => [
     button('Purge', () => confirmPurge(topic.name), { symbol: 'broom' }),
     button('Delete', () => confirmDelete(topic.name, isTiered(topic)), { symbol: 'trash-can' }),
   ],
-  may(topic, 'Write') && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
+  may(topic, 'Write') && !topic.mirror && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
 ];
 
 async function confirmPurge(name) {

@@ -51,6 +51,7 @@ export const isTiered = (topic) => typeof topic.remote_bytes === 'number';
 export const topicMarks = (topic) => [
   topic.compacted && badge('info', 'Compacted'),
   isTiered(topic) && badge('info', 'Tiered'),
+  topic.mirror && badge('warn', `Mirrored by ${topic.mirror}`),
   topic.internal && badge('plain', 'Internal'),
 ];
 

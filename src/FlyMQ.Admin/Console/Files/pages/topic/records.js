@@ -103,7 +103,7 @@ export function recordsTab(page, topic) {
         search.isFiltered && !query.ignore_case && 'The search tells upper from lower case.',
       );
     if (open.length > 0) return empty('inbox', 'No committed record can be read yet');
-    return may(topic, 'Write')
+    return may(topic, 'Write') && !topic.mirror
       ? empty(
           'inbox',
           'No records yet',

@@ -1,0 +1,130 @@
+import { missingNodesNotice } from '../components/health.js';
+import { card, facts, link, muted, pageHead, stat } from '../components/layout.js';
+import { notice } from '../components/notice.js';
+import { get, path } from '../lib/api.js';
+import { h, update } from '../lib/dom.js';
+import { bytes, count, seconds, visible } from '../lib/format.js';
+import { live } from '../lib/live.js';
+import { LAG_COLUMNS, mirrorStatus, tableByName } from './mirrors.js';
+
+/** @typedef {{reason: string, summary: string, topic: string|null}} Finding */
+
+/**
+ * @typedef {object} Topic
+ * @property {string} name
+ * @property {string} state
+ * @property {number|null} lag_records
+ * @property {number|null} lag_seconds
+ * @property {unknown[]} partitions
+ */
+
+/**
+ * @typedef {object} Status
+ * @property {import('./mirrors.js').Mirror} mirror
+ * @property {Topic[]} topics
+ * @property {string[]} finished
+ * @property {string[]} groups
+ * @property {Finding[]} problems
+ * @property {Finding[]} notes
+ * @property {number|null} checked_seconds_ago
+ * @property {number[]} missing_nodes
+ */
+
+const MAX_TOPICS = 100;
+const MAX_LINES = 20;
+
+/** @type {import('./mirrors.js').Column<Topic>[]} */
+const COLUMNS = [
+  { title: 'Topic', kind: 'grow', cell: (topic) => link(['topics', topic.name], topic.name, null) },
+  { title: 'State', cell: (topic) => mirrorStatus(topic.state) },
+  { title: 'Partitions', kind: 'number', isOptional: true, cell: (topic) => count(topic.partitions.length) },
+  ...LAG_COLUMNS,
+];
+
+/**
+ * @param {import('../lib/schemas.js').Page} page
+ * @returns {Promise<HTMLElement[]>}
+ */
+export default async function mirrorPage(page) {
+  const [, name] = page.parts;
+  /** @type {Status|null} */
+  let known = await get(path`mirrors/${name}`, null, page.signal);
+  const [state, content] = [h('span.row'), h('div.stack')];
+  live(page, async (signal) => {
+    const now = known ?? (await get(path`mirrors/${name}`, null, signal));
+    known = null;
+    update(state, mirrorStatus(now.mirror.state));
+    update(content, cards(now));
+  });
+  return [pageHead(name, { parent: ['Mirrors', ['mirrors']], beside: state }), content];
+}
+
+/**
+ * @param {Status} status
+ * @returns {unknown[]}
+ */
+function cards(status) {
+  const { mirror, topics, problems, notes } = status;
+  const stats = [
+    stat('Records behind', count(mirror.lag_records), 'In all partitions'),
+    stat('Time behind', seconds(mirror.lag_seconds), 'In the slowest partition'),
+    stat('Topics', count(mirror.mirrored_topics), `${count(status.finished.length)} promoted or deleted`),
+    stat('Groups', count(status.groups.length), 'Their offsets follow'),
+  ];
+  return [
+    problems.length > 0 && notice('bad', lines(problems)),
+    missingNodesNotice(status.missing_nodes),
+    card(null, h('div.stats', {}, stats), null),
+    topics.length > 0 && topicsCard(topics),
+    notes.length > 0 && card('Notes', h('div.padded', {}, lines(notes)), null),
+    card('Settings', h('div.padded', {}, settings(status)), null),
+  ];
+}
+
+/**
+ * Shows first the topics that have stopped, and then those that are furthest behind.
+ * @param {Topic[]} topics
+ * @returns {HTMLElement}
+ */
+function topicsCard(topics) {
+  const need = (/** @type {Topic} */ topic) =>
+    topic.state === 'stopped' ? Number.MAX_VALUE : Math.floor(topic.lag_seconds ?? Number.MAX_SAFE_INTEGER);
+  const shown = [...topics].sort((a, b) => need(b) - need(a)).slice(0, MAX_TOPICS);
+  return card(
+    'Topics',
+    tableByName(COLUMNS, shown),
+    topics.length > shown.length && muted(`The ${shown.length} that are furthest behind`),
+  );
+}
+
+/**
+ * @param {Status} status
+ * @returns {HTMLElement}
+ */
+function settings({ mirror, groups, checked_seconds_ago: age }) {
+  const more = groups.length > MAX_LINES ? ` and ${count(groups.length - MAX_LINES)} more` : '';
+  return facts([
+    ['Source', visible(mirror.bootstrap)],
+    ['Its cluster id', visible(mirror.source_cluster_id)],
+    ['Security', visible(mirror.security)],
+    ['Topic pattern', visible(mirror.topics)],
+    ['Group pattern', visible(mirror.groups)],
+    ['Groups', visible(groups.slice(0, MAX_LINES).join(', ')) + more],
+    ['Also copies', [mirror.acls && 'access rules', mirror.quotas && 'quotas'].filter(Boolean).join(', ')],
+    ['Throttle', mirror.throttle_bytes_per_second > 0 && `${bytes(mirror.throttle_bytes_per_second)}/s`],
+    ['Last check', age === null ? 'Not yet' : `${seconds(age)} ago`],
+  ]);
+}
+
+/**
+ * @param {Finding[]} findings
+ * @returns {unknown[]}
+ */
+const lines = (findings) => [
+  findings
+    .slice(0, MAX_LINES)
+    .map(({ topic, summary }) =>
+      h('div', {}, topic !== null && !summary.includes(topic) && h('b', `${visible(topic)}: `), visible(summary)),
+    ),
+  findings.length > MAX_LINES && h('div', `flymq-cli mirror status has ${count(findings.length - MAX_LINES)} more.`),
+];

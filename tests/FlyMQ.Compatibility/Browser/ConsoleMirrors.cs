@@ -1,0 +1,71 @@
+using Deque.AxeCore.Playwright;
+using FlyMQ.Compatibility.Audit;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.Processes;
+using static Microsoft.Playwright.Assertions;
+
+namespace FlyMQ.Compatibility.Browser;
+
+[Trait("long", "console")]
+public sealed class ConsoleMirrors
+{
+    private const string Group = "<img src=x onerror=alert(1)>";
+
+    [Fact]
+    public async Task A_mirror_shows_its_lag_and_what_is_in_the_way_and_its_topics_have_a_mark()
+    {
+        await using var source = await ConsoleTab.StartBrokerAsync();
+        await using var target = await ConsoleTab.StartBrokerAsync();
+        using var there = new KafkaView(source.Address);
+        await there.CreateAsync("orders", partitions: 3);
+        await there.CreateAsync("payments");
+        await there.ProduceAsync("orders", "first order", "second order");
+        await there.CommitAsync(Group, "orders", 1);
+        await MirrorAsync(target, $"create old --from {source.Address}");
+        await using var tab = await ConsoleTab.OpenAsync(target);
+
+        await tab.FollowAsync("Mirrors");
+        await Expect(tab.Rows("old")).ToContainTextAsync("Copying");
+        await LookAsync(tab, "list");
+        await tab.FollowAsync("old");
+        await Expect(tab.Figure("Records behind")).ToHaveTextAsync("0");
+        await Expect(tab.Main).ToContainTextAsync(Group);
+        await LookAsync(tab, "copying");
+
+        await there.Admin.DeleteTopicsAsync(["payments"]);
+        await Expect(tab.Main.Locator(".notice.bad")).ToContainTextAsync("payments");
+        await Expect(tab.Page.Locator(".page-head")).ToContainTextAsync("Failing");
+        await LookAsync(tab, "failing");
+
+        await tab.FollowAsync("orders");
+        await Expect(tab.Main).ToContainTextAsync("second order");
+        await Expect(tab.Main).ToContainTextAsync("Mirrored by old");
+        await Expect(tab.Button("Produce")).ToHaveCountAsync(0);
+        await LookAsync(tab, "topic");
+        await MirrorAsync(target, "promote old --topic orders --force --yes");
+        await tab.GoToAsync("topics");
+        await Expect(tab.Rows("payments")).ToContainTextAsync("Mirrored by old");
+        await Expect(tab.Rows("orders")).Not.ToContainTextAsync("Mirrored");
+    }
+
+    private static async Task MirrorAsync(BrokerProcess broker, string line) =>
+        (
+            await ProgramRun.OfAsync(
+                Path.Combine(FlyMQCli.Folder, "flymq-cli"),
+                [
+                    "--url",
+                    $"http://127.0.0.1:{broker.AdminPort}",
+                    "--password",
+                    Secrets.Right,
+                    "mirror",
+                    .. line.Split(' '),
+                ]
+            )
+        ).Succeeded();
+
+    private static async Task LookAsync(ConsoleTab tab, string name)
+    {
+        await tab.SaveAsync($"mirror-{name}");
+        Assert.Empty((await tab.Page.RunAxe()).Violations.Select(v => $"{v.Help}: {v.Nodes[0].Html}"));
+    }
+}
