@@ -42,6 +42,7 @@ internal static class MirrorCommands
             Pause("pause", "Stops copying for a while. The topics stay read-only.", isPaused: true),
             Pause("resume", "Goes on copying after a pause.", isPaused: false),
             Update(),
+            Retry(),
             new ApiCommand(
                 "delete",
                 "Forgets a mirror and its credentials. Its topics must be promoted or deleted.",
@@ -146,6 +147,17 @@ internal static class MirrorCommands
                         : change
                 );
             }
+        );
+    }
+
+    private static ApiCommand Retry()
+    {
+        var topics = Inputs.Texts("--topic", "name", "One of the mirror's topics.").Needed();
+        return new(
+            "retry",
+            "Has a topic's stopped partitions try again. A topic that was deleted here is copied anew.",
+            [Name, topics, Inputs.DryRun],
+            run => ChangeAsync(run, new ChangeMirror(Retry: run.All(topics)))
         );
     }
 
