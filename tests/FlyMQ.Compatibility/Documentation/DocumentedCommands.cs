@@ -15,7 +15,7 @@ public sealed class DocumentedCommands
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     /// <summary>Kafka's own scripts, with the classes behind them.</summary>
-    private static readonly Dictionary<string, string> KafkaScripts = new() { ["kafka-configs.sh"] = Tool.Configs, ["kafka-acls.sh"] = Tool.Acls };
+    private static readonly Dictionary<string, string> KafkaScripts = new() { ["kafka-configs.sh"] = Tool.Configs, ["kafka-acls.sh"] = Tool.Acls, ["kafka-consumer-groups.sh"] = Tool.ConsumerGroups };
 
     [Fact]
     public async Task Every_command_of_the_observability_page_does_what_the_page_says() => await RunAsync(await PageAsync(
@@ -116,6 +116,20 @@ public sealed class DocumentedCommands
             eval "$(tail -n 1 "$TMPDIR/banner")" | grep -x hello
             """,
         ]);
+    }
+
+    [Fact]
+    [Trait("long", "mirror")]
+    public async Task Every_command_of_the_way_from_Kafka_does_what_the_page_says()
+    {
+        Require(["kcat", "curl", "jq", "openssl", "java"]);
+        var blocks = ShellBlocks.Of(await TextOfAsync("docs/migrate.md"));
+        // The script runs the blocks in their order, each between its own preparations and checks.
+        await RunAsync([$"export KAFKA_PEER='{SuiteEnvironment.RequireKafkaPeer()}'\nsource '{SuiteEnvironment.HelperPath("mirror/migrate.sh")}'"], async folder =>
+        {
+            await AddKafkaScriptsAsync(folder);
+            await Task.WhenAll(blocks.Select((block, i) => File.WriteAllTextAsync(Path.Combine(folder, $"block-{i + 1}"), $"{block}\n")));
+        });
     }
 
     private static async Task AddKafkaScriptsAsync(string folder)

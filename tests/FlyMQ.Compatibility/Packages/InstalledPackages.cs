@@ -78,11 +78,4 @@ public sealed class InstalledPackages
         KafkaPythonHelper.Require();
         return PrivateMachine.RunAsync("clients", "javac");
     }
-
-    [Fact]
-    public Task Topics_records_and_groups_come_over_from_Kafka()
-    {
-        SuiteEnvironment.RequireKafkaPeer();
-        return PrivateMachine.RunAsync("from-kafka", "javac");
-    }
 }
