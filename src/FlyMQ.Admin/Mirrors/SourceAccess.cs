@@ -57,7 +57,8 @@ internal static class SourceAccess
     /// <summary>The users that have a password for SCRAM.</summary>
     public static async Task<List<string>> UsersAsync(this SourceCluster source, CancellationToken cancellation)
     {
-        var answer = await source.AskAnyAsync(new DescribeUserScramCredentialsRequest { Users = null }, cancellation);
+        // Null means all users too, but Kafka 4.4 fails to build its refusal then, and never answers.
+        var answer = await source.AskAnyAsync(new DescribeUserScramCredentialsRequest { Users = [] }, cancellation);
         RefusedException.ThrowIfError(answer.ErrorCode, "list the users, which needs Describe on the cluster");
         return answer.Results.ConvertAll(result => result.User);
     }

@@ -44,7 +44,6 @@ set -x
 at_kafka=(--bootstrap-server kafka:19092)
 kafka-configs.sh "${at_kafka[@]}" --alter --user mirror --add-config 'SCRAM-SHA-512=[password=a-secret]'
 kafka-acls.sh "${at_kafka[@]}" --add --allow-principal User:mirror --operation Read --operation DescribeConfigs --topic '*'
-kafka-acls.sh "${at_kafka[@]}" --add --allow-principal User:mirror --operation Describe --group '*' --cluster
 kafka-acls.sh "${at_kafka[@]}" --add --allow-principal User:anna --operation Read --topic orders
 # A transaction's marker takes an offset.
 seq 1 5 | write kafka:19092 -X transactional.id=shop
@@ -54,8 +53,12 @@ kafka-configs.sh "${at_kafka[@]}" --alter --topic orders --add-config retention.
 same '1 2 3 4 5' read_as kafka:19092 -e
 
 next 'cat > client.properties'
+if bash block-2 > printed; then false; fi
+grep 'read the access rules, which needs Describe on the cluster' printed
+grep 'list the users, which needs Describe on the cluster' printed
+kafka-acls.sh "${at_kafka[@]}" --add --allow-principal User:mirror --operation Describe --group '*' --cluster
 next --dry-run
-grep 'Users to create.*anna' printed
+grep 'Users to create.*anna, mirror' printed
 same '[]' flymq-cli topics list -o json
 next 'mirror create old'
 seq 6 10 | write kafka:19092 -X transactional.id=shop
