@@ -28,6 +28,8 @@ internal static class S3Clients
             MaxErrorRetry = 1,
             RetryMode = RequestRetryMode.Standard,
             IgnoreConfiguredEndpointUrls = true,
+            // With the default, a range is sent in many small writes.
+            BufferSize = 64 << 10,
             HttpClientFactory = new Connections(bucket),
         };
         if (bucket.Endpoint is { } endpoint)

@@ -98,12 +98,28 @@ internal sealed class RangeReader(Partition partition, NodeTiers tiers, CachedOb
         return new RemoteRead(ErrorCode.KafkaStorageError);
     }
 
+    // A block is known only from its index. A reader that had to wait for one would begin again with one block ahead.
+    private void FetchIndexes(Offset from, Offset upTo, long blocks)
+    {
+        var ahead = new CachedObjects(partition, tiers, isPrefetch: true);
+        foreach (var range in ahead.Ranges(manifest, entry => entry.End > from && entry.Base < upTo))
+        {
+            _ = ahead.IndexOf(range);
+            blocks -= Math.Max(1, range.Bytes / tiers.Parts.Options.BlockBytes);
+            if (blocks <= 0)
+            {
+                return;
+            }
+        }
+    }
+
     // Each block that is read doubles the distance, so a reader of one record costs two blocks.
     private void FetchAhead(Offset from, int blocks)
     {
         var ahead = new CachedObjects(partition, tiers, isPrefetch: true);
         var localStart = Offset.Max(partition.Log.StartOffset, partition.View.LocalStartOffset);
         var further = Math.Min(2 * blocks, MaxAhead);
+        FetchIndexes(from, localStart, 3 * blocks);
         foreach (var range in ahead.Ranges(manifest, entry => entry.End > from))
         {
             if (blocks == 0 || from >= localStart || ahead.IndexOf(range) is not { } index)
