@@ -52,7 +52,7 @@ internal sealed class NodeTiers(TierParts parts)
             return;
         }
 
-        if (known?.Pointer.Since != pointer.Since)
+        if (known is null || !pointer.Continues(known.Pointer))
         {
             var log = new TieredLog(partition, this, pointer, config.Tiering!);
             partition.Remote = log;

@@ -97,6 +97,8 @@ public sealed class TieringTests : IAsyncDisposable
         Assert.Contains((await TryAsync("tiering status")).Rows, row =>
             row.StartsWith("bills ", StringComparison.Ordinal)
         );
+        await RunAsync("topics restore bills");
+        Assert.Equal(["x"], await ValuesAsync("bills"));
         Assert.Contains("1 to 1", (await RunAsync("audit query --type tiering.adopt --format json")).Output);
     }
 

@@ -29,7 +29,9 @@ internal static class TieringRoutes
                 RouteRight.Each(AclOperation.Describe, AclResourceType.Topic),
                 Paging.Parameters
             );
-        api.MapDelete("/tiering/trash/{topic}", PurgeAsync).WithName("purgeDeletedTopic").Declare("Gives up a deleted topic, by name or id", alter);
+        api.MapDelete("/tiering/trash/{topic}", PurgeAsync)
+            .WithName("purgeDeletedTopic")
+            .Declare("Gives up a deleted topic, by name or id", alter);
         api.MapPost("/tiering/adopt", Adoption.AdoptAsync).Declare("Takes over another cluster's catalog", alter);
     }
 
@@ -74,6 +76,7 @@ internal static class TieringRoutes
             tiers?.Stranger is { } stranger
                 ? call.Cluster.Backend.Broker.Tiering?.Tiers.Bucket.Keys.Of(stranger)
                 : null,
+            call.Image.Topics.Values.Sum(topic => topic.Pointers.Count(pointer => !pointer.Sources.IsEmpty)),
             [
                 .. reports
                     .SelectMany(report => report.Status!.Problems)

@@ -59,6 +59,13 @@ internal static class TieringCommands
             ("Newest catalog", Cell.Time(tiering.CatalogTime?.ToUnixTimeMilliseconds())),
             ("Trash", tiering.TrashHours == 0 ? "off" : Words.Count(tiering.TrashHours, "hour"))
         );
+        if (tiering.RestoringPartitions > 0)
+        {
+            report.Line(
+                $"A restore is still copying {Words.Count(tiering.RestoringPartitions, "partition")}. Keep its source."
+            );
+        }
+
         foreach (var problem in tiering.Problems)
         {
             report.Line($"Node {problem.Node}: {problem.Message}", Tone.Warning);

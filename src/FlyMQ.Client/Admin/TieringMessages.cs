@@ -5,12 +5,14 @@ namespace FlyMQ.Client.Admin;
 /// <param name="HasBucket">The settings of the node that answers name a bucket.</param>
 /// <param name="CatalogTime">The time of the newest copy of the metadata in the bucket. Null before the first.</param>
 /// <param name="Stranger">The key of another cluster's catalog, which stops tiering. Null without one.</param>
+/// <param name="RestoringPartitions">Those that still read from the source of their restore.</param>
 /// <param name="Problems">Those of the nodes' health that concern the bucket.</param>
 internal sealed record TieringInfo(
     bool HasBucket,
     long TrashHours,
     DateTimeOffset? CatalogTime,
     string? Stranger,
+    int RestoringPartitions,
     IReadOnlyList<HealthProblem> Problems,
     IReadOnlyList<int> MissingNodes
 );

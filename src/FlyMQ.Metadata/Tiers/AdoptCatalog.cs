@@ -139,10 +139,10 @@ internal sealed record AdoptCatalog(
             }
         }
 
-        // Replicas then forget what they knew of the bucket, and keep their files until the next catalog.
+        // Replicas then keep their files until the next catalog.
         return topic with
         {
-            Pointers = [.. pointers.Select(pointer => pointer with { Since = version, Revision = version })],
+            Pointers = [.. pointers.Select(pointer => pointer with { AdoptedAt = version, Revision = version })],
             Partitions = partitions.MoveToImmutable(),
         };
     }

@@ -46,9 +46,10 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
-        if (!pointer.Sources.IsEmpty)
+        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0)
         {
             writer.List(pointer.Sources, Write);
+            writer.Int(pointer.AdoptedAt);
         }
     }
 
@@ -60,6 +61,7 @@ internal static class TierCodec
             Manifest = ReadManifestOrNull(ref reader),
             ResetEpoch = new(reader.Int32()),
             Sources = reader.AtEnd ? [] : reader.List(ReadSource),
+            AdoptedAt = reader.Int(),
         };
 
     public static void Write(MetadataWriter writer, TierSource source)

@@ -34,6 +34,9 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>The bytes of the ranges that reach beyond <see cref="Start"/>. A leader corrects it after a deletion.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>The image version of the last adoption; 0 before the first. Replicas then forget what they knew of the bucket.</summary>
+    public long AdoptedAt { get; init; }
+
     /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
     public LeaderEpoch ResetEpoch { get; init; }
 
@@ -56,6 +59,9 @@ internal sealed record TierPointer(long Since, long Revision)
 
     /// <summary>The offset at which the next upload begins.</summary>
     public Offset Next => Offset.Max(Start, End);
+
+    /// <summary>Whether only commits lie between two pointers of a partition.</summary>
+    public bool Continues(TierPointer? other) => Since == other?.Since && AdoptedAt == other.AdoptedAt;
 
     /// <summary>The first pointer of a partition that is restored from this one's.</summary>
     /// <param name="version">Of the image that gets it. It is later than that of every object.</param>

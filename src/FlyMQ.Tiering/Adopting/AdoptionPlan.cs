@@ -132,7 +132,11 @@ internal sealed class AdoptionPlan
             }
         }
 
-        if (resets || (pointer.Start, pointer.Manifest) != (own.Start, own.Manifest))
+        if (
+            resets
+            || (pointer.Start, pointer.Manifest, pointer.Sources.Length)
+                != (own.Start, own.Manifest, own.Sources.Length)
+        )
         {
             _pointers.Add(new AdoptedPointer(id, epoch, pointer, resets ? EpochAfter(id, epoch) : LeaderEpoch.None));
             Partitions.Add(new AdoptedPartition(topic.Name, index, pointer.Start, pointer.End, resets));

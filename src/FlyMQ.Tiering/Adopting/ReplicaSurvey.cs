@@ -31,9 +31,10 @@ internal sealed class ReplicaSurvey
 
     private readonly NodeTiers _tiers;
     private readonly TieredLog _log;
+    private Bucket _bucket;
     private (Offset From, Offset End, byte[] Bytes) _block = (Offset.Zero, Offset.Zero, []);
 
-    private ReplicaSurvey(NodeTiers tiers, TieredLog log) => (_tiers, _log) = (tiers, log);
+    private ReplicaSurvey(NodeTiers tiers, TieredLog log) => (_tiers, _log, _bucket) = (tiers, log, tiers.Bucket);
 
     private TopicIdPartition Id => _log.Partition.Id;
 
@@ -67,6 +68,8 @@ internal sealed class ReplicaSurvey
             return finding with { LacksObjects = !await HasObjectsAsync(own).ConfigureAwait(false) };
         }
 
+        // A restored partition of the stranger may still have its objects elsewhere.
+        _bucket = _bucket.With(catalog);
         var (from, upTo) = (Offset.Max(start, theirs.Start), Offset.Min(end, theirs.End));
         return own.Manifest == theirs.Manifest || from >= upTo
             ? finding
@@ -83,7 +86,7 @@ internal sealed class ReplicaSurvey
         {
             if (pointer.HasRecords)
             {
-                var manifest = await _tiers.Bucket.GetManifestAsync(Id, pointer.Manifest!).ConfigureAwait(false);
+                var manifest = await _bucket.GetManifestAsync(Id, pointer.Manifest!).ConfigureAwait(false);
                 await LoadBlockAsync(manifest, pointer.Start).ConfigureAwait(false);
             }
 
@@ -97,7 +100,7 @@ internal sealed class ReplicaSurvey
 
     private async Task<long?> FindDifferenceAsync(TierPointer theirs, Offset from, Offset upTo)
     {
-        var manifest = await _tiers.Bucket.GetManifestAsync(Id, theirs.Manifest!).ConfigureAwait(false);
+        var manifest = await _bucket.GetManifestAsync(Id, theirs.Manifest!).ConfigureAwait(false);
         if (await AgreesAsync(manifest, upTo - 1).ConfigureAwait(false))
         {
             return null;
@@ -174,9 +177,9 @@ internal sealed class ReplicaSurvey
             return;
         }
 
-        var (bucket, range) = (_tiers.Bucket, Holding(manifest.Entries));
-        range = range.IsPage ? Holding(await bucket.GetPageAsync(Id, range).ConfigureAwait(false)) : range;
-        var index = await bucket.GetIndexAsync(Id, range).ConfigureAwait(false);
+        var range = Holding(manifest.Entries);
+        range = range.IsPage ? Holding(await _bucket.GetPageAsync(Id, range).ConfigureAwait(false)) : range;
+        var index = await _bucket.GetIndexAsync(Id, range).ConfigureAwait(false);
         var place = index.PlaceOf(offset);
         var from = place == 0 ? range.Base : index.Blocks[place - 1].End;
         _block =
@@ -185,7 +188,7 @@ internal sealed class ReplicaSurvey
                 : (
                     from,
                     index.Blocks[place].End,
-                    await bucket.GetBlockAsync(Id, range, index.Blocks[place]).ConfigureAwait(false)
+                    await _bucket.GetBlockAsync(Id, range, index.Blocks[place]).ConfigureAwait(false)
                 );
 
         ManifestEntry Holding(ImmutableArray<ManifestEntry> entries) => entries.First(entry => entry.End > offset);

@@ -40,7 +40,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
             // The log may still have a pointer that the image has given up.
             if (
                 image.Tiers is { Catalog: { } catalog, Stranger: null }
-                && image.PointerOrNull(log.Partition.Id)?.Since == log.Pointer.Since
+                && log.Pointer.Continues(image.PointerOrNull(log.Partition.Id))
             )
             {
                 log.OnCatalog(catalog);

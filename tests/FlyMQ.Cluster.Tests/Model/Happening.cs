@@ -69,6 +69,8 @@ internal enum Happening
     BucketFailure,
     TieringSwitchedOff,
     TrashExpired,
+    RestoredFromTrash,
+    RestoreTooLate,
 
     // These need a topic that is both.
     BucketCleaned,

@@ -85,7 +85,10 @@ internal sealed class Invariants(SimulatedCluster cluster)
 
     public void OnCommitted(ClusterImage before, MetadataCommand command, CommandResult result)
     {
-        var (was, now) = (before.TopicOrNull(SimulatedCluster.TopicId), cluster.Quorum.Topic);
+        var (was, now) = (
+            before.TopicOrNull(SimulatedCluster.TopicId),
+            cluster.Quorum.Image.TopicOrNull(SimulatedCluster.TopicId)
+        );
         CheckSender(before, command, hasChanged: !ReferenceEquals(was, now));
         if (result.Items.Any(item => item.Error == ErrorCode.IneligibleReplica))
         {
@@ -233,8 +236,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
             return;
         }
 
-        var state = cluster.Quorum.Topic!.Partitions[ledger.Partition];
-        if (!state.IsComplete(node))
+        if (cluster.Quorum.Image.PartitionOrNull(SimulatedCluster.IdOf(ledger.Partition))?.IsComplete(node) != true)
         {
             return;
         }

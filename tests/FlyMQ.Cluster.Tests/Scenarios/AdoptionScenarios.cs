@@ -89,7 +89,10 @@ public sealed class AdoptionScenarios : Scenario
         );
         Adopt(plan);
         Until(() => Cluster.Nodes.All(node => node.Process.Local.Open[0]?.Log.StartOffset == Ledger.End));
+        var tiered = _writes[^1];
         GoOn();
+        // The replicas know the original's producers from its manifest.
+        Assert.Equal(EndOf(tiered), EndOf(Commit(Leader, tiered.Batch)));
         Finish(_writes);
     }
 
@@ -303,7 +306,7 @@ public sealed class AdoptionScenarios : Scenario
     /// <summary>From here on the replicas and the bucket have to tell the original's history again.</summary>
     private void GoOn()
     {
-        Until(() => Cluster.Processes.TrueForAll(process => process.Local.Version >= Pointer.Since));
+        Until(() => Cluster.Processes.TrueForAll(process => process.Local.Version >= Pointer.AdoptedAt));
         Until(() => State.Isr.Length == 3 && Leader.Process.Local.Open[0]?.View.IsLeader == true);
         Until(() => Of(Leader).Replicas == new Partitions.ReplicaCounts(3, 3));
         Quorum.HasGoneBack = false;

@@ -46,6 +46,9 @@ internal sealed class TierChecks
     /// <summary>The objects that neither a pointer nor the newest catalog needs.</summary>
     public IEnumerable<string> Garbage => Bucket.Objects.Keys.Except(_ofPointers).Except(_ofCatalog);
 
+    /// <summary>The keys that a restore has taken over, each with the key of its copy.</summary>
+    public Dictionary<string, string> Copies { get; private set; } = [];
+
     public TierPointer? PointerOf(Ledger ledger) => _cluster.Quorum.Topic?.PointerOrNull(ledger.Partition);
 
     public void OnCommitted(ClusterImage before, MetadataCommand command, CommandResult result)
@@ -62,6 +65,18 @@ internal sealed class TierChecks
                 World.StartUnixMs + _cluster.World.NowMs >= entry.DeletedAtMs + _cluster.Settings.Tiering!.TrashMs,
                 "The trash is emptied too early."
             );
+        }
+
+        if (command is RestoreTopic && result.IsOk)
+        {
+            var (from, to) = (KafkaUuid.ToText(SimulatedCluster.TopicId), KafkaUuid.ToText(result.Items[0].TopicId));
+            Copies = _cluster
+                .Ledgers.Where(ledger => PointerOf(ledger)!.HasRecords)
+                .SelectMany(ledger => Walk(ledger, PointerOf(ledger)!, "a restore"))
+                .ToDictionary(
+                    key => key,
+                    key => key.Replace($"topics/{from}", $"topics/{to}", StringComparison.Ordinal)
+                );
         }
 
         if (command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash))
@@ -134,6 +149,11 @@ internal sealed class TierChecks
         if (!Bucket.Objects.TryGetValue(key, out var bytes))
         {
             Assert.False(_ofPointers.Contains(key), $"Swept: a pointer needs {key}.");
+            Assert.False(
+                Copies.ContainsValue(key)
+                    || (Copies.TryGetValue(key, out var copy) && !Bucket.Objects.ContainsKey(copy)),
+                $"Swept: a restored topic needs {key}."
+            );
             Assert.False(_ofCatalog.Contains(key), $"Swept: the newest catalog needs {key}.");
         }
         else if (Keys.CatalogOrNull(key) is { } id && !IsForeign(id) && !(id.Version <= _catalog?.Id.Version))

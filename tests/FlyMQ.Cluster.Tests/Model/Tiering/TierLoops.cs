@@ -4,6 +4,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
+using FlyMQ.Tiering.Restoring;
 using FlyMQ.Tiering.Uploading;
 
 namespace FlyMQ.Cluster.Tests.Model.Tiering;
@@ -49,6 +50,7 @@ internal sealed class TierLoops
         _process.Start(Repeat(ApplyRetention, new TierUpkeep(Tiers).RunOnceAsync));
         var writer = new CatalogWriter(Tiers);
         var isController = false;
+        SourceCopier? copier = null;
         _process.Start(Repeat(Look, () => isController ? writer.RunOnceAsync() : Task.CompletedTask));
 
         // A node that is cut off goes on believing what it knew.
@@ -56,6 +58,12 @@ internal sealed class TierLoops
         {
             var quorum = _process.Cluster.Quorum;
             isController = quorum.Feeds(_process.Machine) ? quorum.Leader == _process.Node : isController;
+            if (copier is null && _process.Image.Topics.Values.Any(topic => topic.IsRestoring))
+            {
+                copier = new SourceCopier(Tiers, () => isController);
+                _process.Start(Repeat(static () => { }, copier.RunOnceAsync));
+            }
+
             if (Fault == PlantedFault.SweepsByOwnImage && isController && _process.Image.Tiers is not null)
             {
                 _ = new Sweep(Tiers, _process.Image with { Version = 0 }).RunAsync();

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Tiering;
@@ -91,15 +92,35 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Deletes the topic while the bucket fails and controllers change. Its objects stay for the time of the trash.</summary>
+    /// <summary>
+    /// Deletes the topic while the bucket fails and controllers change, and restores it about when it leaves the trash.
+    /// Either the restored topic gets all objects, or the restore is refused. Nothing else is left.
+    /// </summary>
     public void Delete()
     {
         _checks.Bucket.FailedShare = _world.Any(0, 0.05);
         cluster.DeleteTopic();
         _world.After(_world.Random.Next(6000), cluster.Quorum.Depose);
+        _world.Run((int)cluster.Settings.Tiering!.TrashMs + _world.Random.Next(-100, 400));
+        var deleted = cluster.Quorum.Topic!;
+        var topic = new NewTopic(
+            _world.NewId(),
+            "restored",
+            false,
+            [.. deleted.Partitions.Select(p => p.Replicas)],
+            deleted.Configs
+        );
+        var isRestored = cluster
+            .Quorum.Commit(new RestoreTopic(_world.NewId(), topic, new(TierSource.Here, deleted.Id)))
+            .IsOk;
+        _world.Count(isRestored ? Happening.RestoredFromTrash : Happening.RestoreTooLate);
         Await(
-            () => _checks.Bucket.Objects.Keys.All(key => _checks.Keys.CatalogOrNull(key) is not null),
-            "The deleted topic's objects stay"
+            () =>
+                _checks
+                    .Bucket.Objects.Keys.Where(key => _checks.Keys.OwnerOrNull(key) is not null)
+                    .ToHashSet()
+                    .SetEquals(_checks.Copies.Values),
+            "The deleted topic's objects stay, or the restored one lacks copies"
         );
     }
 
