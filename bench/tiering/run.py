@@ -162,7 +162,7 @@ def main() -> None:
     for program in (arguments.binary, "minio", "openssl", "curl"):
         if shutil.which(program) is None:
             parser.error(f"{program} is missing.")
-    print(f"{arguments.mib} MiB in records of 1 KiB. Brokers, MinIO and client share {len(os.sched_getaffinity(0))} cores.")
+    print(f"{arguments.mib} MiB in records of 1 KiB. All processes share {len(os.sched_getaffinity(0))} cores.")
     for cell in arguments.cells:
         cells[cell](arguments.binary, arguments.mib, arguments.rounds)
 

@@ -137,7 +137,9 @@ class Node:
 def brokers(binary: str, flags: list[str], count: int = 1) -> Iterator[list[Node]]:
     """A single node, or three of a cluster. Their ids count from 1."""
     voters = ",".join(f"{number}=127.0.0.1:{free_port()}" for number in (1, 2, 3))
-    shared = ["--metadata.listen=127.0.0.1:0"] if count == 1 else [f"--cluster.nodes={voters}", f"--cluster.secret={SECRET}"]
+    shared = (
+        ["--metadata.listen=127.0.0.1:0"] if count == 1 else [f"--cluster.nodes={voters}", f"--cluster.secret={SECRET}"]
+    )
     with contextlib.ExitStack() as stack:
         nodes = [Node(stack, binary, [f"--node.id={number + 1}", *shared, *flags]) for number in range(count)]
         until("the brokers", lambda: all(node.serves(count) for node in nodes))

@@ -31,7 +31,9 @@ def _crc32c(data: bytes) -> int:
 
 
 def _batch() -> bytes:
-    bodies = [b"\0\0" + _varint(i) + b"\1" + _varint(VALUE_BYTES) + os.urandom(VALUE_BYTES) + b"\0" for i in range(RECORDS)]
+    bodies = [
+        b"\0\0" + _varint(i) + b"\1" + _varint(VALUE_BYTES) + os.urandom(VALUE_BYTES) + b"\0" for i in range(RECORDS)
+    ]
     ms = int(time.time() * 1000)
     covered = struct.pack(">hiqqqhii", 0, RECORDS - 1, ms, ms, -1, -1, -1, RECORDS)
     covered += b"".join(_varint(len(body)) + body for body in bodies)
@@ -75,7 +77,10 @@ class Partition:
         self._check(answer, 4 + len(self._name))
         # After the error come two offsets, the aborted transactions, and the length of the records.
         for start in range(4 + len(self._name) + 26, len(answer) - len(BATCH) + 1, len(BATCH)):
-            if struct.unpack_from(">q", answer, start)[0] != offset or answer[start + 16 : start + len(BATCH)] != BATCH[16:]:
+            if (
+                struct.unpack_from(">q", answer, start)[0] != offset
+                or answer[start + 16 : start + len(BATCH)] != BATCH[16:]
+            ):
                 sys.exit(f"The batch at offset {offset} is not the one that was produced.")
             offset += RECORDS
         return offset

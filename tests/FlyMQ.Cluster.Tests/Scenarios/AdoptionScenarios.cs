@@ -96,6 +96,29 @@ public sealed class AdoptionScenarios : Scenario
         Finish(_writes);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(6)]
+    public void Compaction_in_the_bucket_is_no_difference_and_other_records_are_one(int ownBatches)
+    {
+        BeginTiered(isCompacted: true);
+        var (backup, backupEnd) = (BackUp(), Ledger.End);
+        Tier(15);
+        Until(() => Pointer.Manifest!.CleanedBelow >= backupEnd && !Tiers.Garbage.Any());
+        Restore(backup);
+        for (var i = 0; i < ownBatches; i++)
+        {
+            Write(Leader);
+        }
+
+        var plan = Plan();
+
+        Assert.Equal(
+            ownBatches == 0 ? [] : [(backupEnd, backupEnd + ownBatches)],
+            plan.Losses.Select(loss => (loss.Start, loss.End))
+        );
+    }
+
     [Fact]
     public void A_replica_that_is_down_during_a_reset_gives_up_its_log_when_it_returns()
     {
@@ -223,9 +246,20 @@ public sealed class AdoptionScenarios : Scenario
         Assert.Equal(ErrorCode.InvalidUpdateVersion, Quorum.Commit(plan.ToCommand(World.NewId())).Error);
     }
 
-    private void BeginTiered()
+    private void BeginTiered(bool isCompacted = false)
     {
-        _writes.Add(Begin(new ClusterSettings { Tiering = Quick, ChecksElectable = false }));
+        var settings = new ClusterSettings { Tiering = Quick, ChecksElectable = false };
+        _writes.Add(
+            Begin(
+                isCompacted
+                    ? settings with
+                    {
+                        Compaction = new() { MinDirtyRatio = 0 },
+                        Keys = 2,
+                    }
+                    : settings
+            )
+        );
         Cluster.RunsController = true;
         Cluster.SwitchTiering(isOn: true);
         Tier(10);

@@ -3,7 +3,7 @@ import { h, icon } from '../lib/dom.js';
 /**
  * @typedef {object} Column
  * @property {string} title
- * @property {(row: object) => any} cell
+ * @property {(row: any) => any} cell
  * @property {'number'|'actions'|'grow'|'tight'} [kind]
  * @property {boolean} [isOptional] Narrow screens leave the column out.
  * @property {string} [sort] The name by which the table can be sorted by this column.
