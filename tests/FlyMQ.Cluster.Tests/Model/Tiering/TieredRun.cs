@@ -99,6 +99,8 @@ internal sealed class TieredRun(SimulatedCluster cluster)
     public void Delete()
     {
         _checks.Bucket.FailedShare = _world.Any(0, 0.05);
+        // A listing of many pages seldom ends while calls fail.
+        _world.After(20_000, _checks.Bucket.Mend);
         cluster.DeleteTopic();
         _world.After(_world.Random.Next(6000), cluster.Quorum.Depose);
         _world.Run((int)cluster.Settings.Tiering!.TrashMs + _world.Random.Next(-100, 400));
