@@ -1,4 +1,6 @@
 using System.Globalization;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Tests;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
@@ -113,7 +115,6 @@ public sealed class TieringTests
         var lines = await cluster.RestoreAsync(cluster.AnyMember(random), $"s3://{LocalStore.Bucket}/flymq", random);
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join('\n', lines));
         var rows = lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
-        Assert.Contains(lines, line => line.Contains(", groups 2,", StringComparison.Ordinal));
         cluster.Members.ToList().ForEach(node => cluster.Start(node, random));
 
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
@@ -126,6 +127,19 @@ public sealed class TieringTests
         }
 
         await history.ReadAllAsync(limit.Token, partition => Reported(partition).End);
+        List<OffsetFetchResponse.OffsetFetchResponseTopics> committed =
+        [
+            .. await CommittedAsync(load, "group-0").WaitAsync(limit.Token),
+            .. await CommittedAsync(load, "group-1").WaitAsync(limit.Token),
+        ];
+        var offsets = (
+            from partition in history.Partitions
+            from topic in committed.Where(topic => topic.Name == partition.Topic.Name)
+            from offset in topic.Partitions.Where(each => each.PartitionIndex == partition.Index)
+            select (offset.CommittedOffset, Reported(partition).End)
+        ).ToList();
+        Assert.NotEmpty(committed);
+        Assert.All(offsets, each => Assert.InRange(each.CommittedOffset, 0, each.End));
         foreach (
             var topic in history
                 .Partitions.Where(p => Reported(p) is var r && r.Start < r.End)
@@ -153,6 +167,19 @@ public sealed class TieringTests
                 long.Parse(found[2], CultureInfo.InvariantCulture),
                 long.Parse(found[3], CultureInfo.InvariantCulture)
             );
+        }
+    }
+
+    private static async Task<List<OffsetFetchResponse.OffsetFetchResponseTopics>> CommittedAsync(Load load, string group)
+    {
+        var request = new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = null }] };
+        for (; ; await Task.Delay(50))
+        {
+            using var node = await load.ConnectAsync("restored", load.Cluster!.Routes.CoordinatorOf(group));
+            if (node is not null && (await node.AskAsync(request, 8)).Groups is [{ ErrorCode: ErrorCode.None } answer])
+            {
+                return answer.Topics;
+            }
         }
     }
 
