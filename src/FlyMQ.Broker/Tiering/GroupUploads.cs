@@ -106,7 +106,9 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
 
     // Any later leader has a later image, so its objects come after these in a listing.
     private long? VersionIfLed(ShardRunner<GroupShard> shard) =>
-        _parts.Image() is var image && image.PartitionOrNull(shard.Id)?.LeaderEpoch == shard.Epoch ? image.Version : null;
+        _parts.Image() is var image && image.PartitionOrNull(shard.Id)?.LeaderEpoch == shard.Epoch
+            ? image.Version
+            : null;
 
     /// <returns>Null if the shard cannot answer now, or what it has is not committed in time.</returns>
     private async Task<ImmutableArray<SavedGroup>?> ReadAsync(ShardRunner<GroupShard> shard)

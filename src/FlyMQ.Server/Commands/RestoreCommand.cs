@@ -46,7 +46,12 @@ internal static class RestoreCommand
                     return CommandLine.BadConfiguration;
                 }
 
-                using var store = new S3Store(options.Bucket, output.Time);
+                var errors = TextWriter.Synchronized(output.Error);
+                using var store = new PatientReads(new S3Store(options.Bucket, output.Time), failure =>
+                {
+                    errors.WriteLine($"warning: {failure.Message} It is tried again.");
+                    return Task.Delay(TimeSpan.FromSeconds(1), output.Time);
+                });
                 return await RunAsync(options, store, parsed.GetRequiredValue(from), parsed.GetValue(dryRun), output);
             }));
         return command;

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Client.Admin;
 using FlyMQ.Compatibility.Brokers;
@@ -10,6 +11,7 @@ using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Storage.Tests;
+using FlyMQ.Tiering;
 using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Server.Tests.Buckets;
@@ -123,6 +125,24 @@ public sealed class ClusterRestoreTests : IDisposable
                 .SingleOrDefault()
                 ?.Offsets.Single()
                 .Offset;
+    }
+
+    [Fact]
+    public async Task A_read_without_an_answer_is_repeated_a_few_times_and_a_missing_object_is_not()
+    {
+        using var memory = new MemoryStore { IsAway = true, Objects = { ["key"] = [7] } };
+        var (pauses, buffer) = (0, new byte[1]);
+        using var store = new PatientReads(memory, _ =>
+        {
+            memory.IsAway = ++pauses < 5;
+            return Task.CompletedTask;
+        });
+
+        await Assert.ThrowsAsync<ObjectStoreException>(() => store.ListAsync("", null, default));
+        await store.GetAsync("key", 0, buffer, default);
+        await Assert.ThrowsAsync<ObjectStoreException>(() => store.GetAsync("other", 0, buffer, default));
+
+        Assert.Equal((5, 7), (pauses, buffer[0]));
     }
 
     [Fact]

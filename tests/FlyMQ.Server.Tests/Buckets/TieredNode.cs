@@ -62,6 +62,7 @@ internal sealed class TieredNode : IAsyncDisposable
                 MaxLagMs = 0,
                 CatalogIntervalMs = 20,
                 RoundMs = 10,
+                RetentionIntervalMs = 0,
                 RetryMs = 5,
                 RangeBytes = 1,
                 RangesOfUpload = 1,

@@ -133,6 +133,7 @@ public sealed class TopicRestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("long", "tiering")]
     public async Task A_topic_of_another_cluster_is_only_read_and_its_copies_go_when_they_are_deleted()
     {
         await using var other = await StartAsync();

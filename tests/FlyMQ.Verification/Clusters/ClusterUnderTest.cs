@@ -131,9 +131,8 @@ internal sealed class ClusterUnderTest
         Note($"all folders are lost, and node {node} is restored");
         var flags = SettingsOf(node, Journals[0], random).Select(each => $"--{each.Key}={each.Value}");
         string[] arguments = ["restore", $"--from={from}", $"--data_dir={DataOf(node)}", .. flags];
-        return (await ProgramRun.OfAsync(this[node].Binary, arguments, limit: TimeSpan.FromMinutes(3)))
-            .Succeeded()
-            .Lines;
+        var run = (await ProgramRun.OfAsync(this[node].Binary, arguments, limit: TimeSpan.FromMinutes(3))).Succeeded();
+        return [.. run.Lines, .. run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)];
     }
 
     /// <summary>Starts a node and does not wait for it.</summary>

@@ -170,7 +170,10 @@ public sealed class TieringTests
         }
     }
 
-    private static async Task<List<OffsetFetchResponse.OffsetFetchResponseTopics>> CommittedAsync(Load load, string group)
+    private static async Task<List<OffsetFetchResponse.OffsetFetchResponseTopics>> CommittedAsync(
+        Load load,
+        string group
+    )
     {
         var request = new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = null }] };
         for (; ; await Task.Delay(50))
