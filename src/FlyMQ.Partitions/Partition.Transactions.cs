@@ -227,6 +227,7 @@ public sealed partial class Partition
             return (highWatermark, AbortedTransactions.None);
         }
 
+        producers.ForgetMirroredBelow(start);
         transactions.ForgetBelow(Offset.Max(start, Log.MarkersRemovedBelow));
         return (Offset.Max(start, transactions.LastStableOffset(highWatermark)), transactions.Aborted);
     }

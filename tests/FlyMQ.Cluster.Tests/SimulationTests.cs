@@ -17,7 +17,7 @@ public class SimulationTests(ITestOutputHelper output)
         // A hundred seeds may miss these two. Scenarios have late requests for a replica that has changed.
         Happening[] rare = [Happening.StoreFailure, Happening.IneligibleReplica];
         Assert.DoesNotContain(missed, happening =>
-            seeds >= 100 && happening < Happening.Commit && !rare.Contains(happening)
+            seeds >= 100 && happening < Happening.Copy && !rare.Contains(happening)
         );
     }
 
@@ -54,18 +54,33 @@ public class SimulationTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("scaled", "cluster")]
+    public async Task A_mirror_has_the_history_of_its_source_or_stops_and_is_then_promoted(bool compacts)
+    {
+        var count = compacts ? TestSize.Of(10, 1000) : TestSize.Of(30, 4000);
+        var (seeds, missed) = await RunSeedsAsync(count, compacts, mirrors: true);
+
+        Assert.DoesNotContain(missed, happening =>
+            seeds >= 30 && !compacts && happening is >= Happening.Copy and < Happening.Commit
+        );
+    }
+
+    [Theory]
     [InlineData(3, false)]
     [InlineData(4, false)]
     [InlineData(5, true)]
     [InlineData(6, false, true)]
     [InlineData(7, true, true)]
-    public void A_seed_repeats_its_story(int seed, bool compacts, bool tiers = false)
+    [InlineData(7, false, false, true)]
+    public void A_seed_repeats_its_story(int seed, bool compacts, bool tiers = false, bool mirrors = false)
     {
         List<string> first = [];
         List<string> second = [];
 
-        new RandomRun(seed, first, compacts: compacts, tiers: tiers).Go();
-        new RandomRun(seed, second, compacts: compacts, tiers: tiers).Go();
+        new RandomRun(seed, first, compacts: compacts, tiers: tiers, mirrors: mirrors).Go();
+        new RandomRun(seed, second, compacts: compacts, tiers: tiers, mirrors: mirrors).Go();
 
         Assert.Equal(first, second);
     }
@@ -105,13 +120,24 @@ public class SimulationTests(ITestOutputHelper output)
     public void A_planted_fault_of_tiering_is_found(PlantedFault fault, string finding) =>
         AssertFound(fault, checksElectable: true, finding, seeds: 100);
 
-    private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(int count, bool compacts, bool tiers = false)
+    [Theory]
+    [InlineData(PlantedFault.CopiesWithoutProof, "Diverged: ")]
+    [InlineData(PlantedFault.PromotesWithoutMarkers, "Early: ")]
+    public void A_planted_fault_of_a_mirror_is_found(PlantedFault fault, string finding) =>
+        AssertFound(fault, checksElectable: true, finding, seeds: 300);
+
+    private async Task<(int Seeds, Happening[] Missed)> RunSeedsAsync(
+        int count,
+        bool compacts,
+        bool tiers = false,
+        bool mirrors = false
+    )
     {
         var counts = new ConcurrentDictionary<Happening, int>();
 
         var seeds = await Seeds.RunAsync(count, (seed, story) =>
         {
-            var run = new RandomRun(seed, story, compacts: compacts, tiers: tiers);
+            var run = new RandomRun(seed, story, compacts: compacts, tiers: tiers, mirrors: mirrors);
             var hasPassed = false;
             try
             {
@@ -154,6 +180,7 @@ public class SimulationTests(ITestOutputHelper output)
                         is PlantedFault.CleanMeansNoRecords
                             or PlantedFault.GenerationStandsStill
                             or PlantedFault.CleansTieredLog,
+                    mirrors: fault is PlantedFault.CopiesWithoutProof or PlantedFault.PromotesWithoutMarkers,
                     tiers: fault >= PlantedFault.FreesBeforeCatalog
                 ).Go();
             }

@@ -20,6 +20,7 @@ internal sealed class LedMirror(
     MirrorImage mirror,
     PartitionSet partitions,
     ITailMemory disk,
+    MirrorLimits limits,
     TimeProvider time,
     Action wake
 )
@@ -37,9 +38,6 @@ internal sealed class LedMirror(
 
     /// <summary>This node's share of the mirror's throttle, by the partitions that it leads.</summary>
     public ReplicationThrottle Throttle { get; } = new(time);
-
-    /// <inheritdoc cref="MirrorFetcher.MaxOpenedBytes"/>
-    public int MaxOpenedBytes { get; init; } = 64 << 20;
 
     public bool HasFailures => Volatile.Read(ref _active).Exists(copy => copy.HasFailed);
 
@@ -230,7 +228,7 @@ internal sealed class LedMirror(
         {
             if (!_fetchers.TryGetValue(leader.Address, out var fetcher))
             {
-                fetcher = new MirrorFetcher(leader.Address, _producers, time) { MaxOpenedBytes = MaxOpenedBytes };
+                fetcher = new MirrorFetcher(leader.Address, _producers, limits, time);
                 _fetchers.Add(leader.Address, fetcher);
             }
 

@@ -207,7 +207,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         var canCompare = isRead && !saysNothing && theirs.BaseOffset < _proofEnd;
         if (
             canCompare
-            && !SourceBatches.AreSame(last.WrittenMemory, batches[..theirs.SizeInBytes], fetcher.MaxOpenedBytes)
+            && !SourceBatches.AreSame(last.WrittenMemory, batches[..theirs.SizeInBytes], fetcher.Limits.MaxOpenedBytes)
         )
         {
             copy.Stop(this, Cut($"it has other records at offset {_proofEnd - 1} than were copied"));

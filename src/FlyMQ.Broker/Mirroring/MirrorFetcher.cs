@@ -12,7 +12,12 @@ namespace FlyMQ.Broker.Mirroring;
 /// session (KIP-227), and applies their answers. It has no connection, thread or timer. One loop owns it; any thread may
 /// call <see cref="Add"/> and <see cref="Remove"/>.
 /// </summary>
-internal sealed class MirrorFetcher(BrokerAddress address, MirroredProducers producers, TimeProvider time)
+internal sealed class MirrorFetcher(
+    BrokerAddress address,
+    MirroredProducers producers,
+    MirrorLimits limits,
+    TimeProvider time
+)
 {
     public const string DiskIsFull = "The disk here is full.";
 
@@ -26,9 +31,8 @@ internal sealed class MirrorFetcher(BrokerAddress address, MirroredProducers pro
     private const int LongWaitMs = 500,
         ShortWaitMs = 50;
 
-    /// <summary>The bytes that may be appended and not committed. An append counts for a little more than its own.</summary>
-    private const int WindowBytes = 8 << 20,
-        BytesOfAppend = 256;
+    /// <summary>An append counts for so much more than its own bytes, which bounds their number too.</summary>
+    private const int BytesOfAppend = 256;
 
     // Guards itself.
     private readonly List<MirrorCursor> _changed = [];
@@ -52,8 +56,7 @@ internal sealed class MirrorFetcher(BrokerAddress address, MirroredProducers pro
 
     public MirroredProducers Producers => producers;
 
-    /// <summary>Bounds the batches that a proof decompresses.</summary>
-    public int MaxOpenedBytes { get; init; } = 64 << 20;
+    public MirrorLimits Limits => limits;
 
     /// <summary>Hears of a new cursor.</summary>
     public Action? Added { get; set; }
@@ -253,7 +256,7 @@ internal sealed class MirrorFetcher(BrokerAddress address, MirroredProducers pro
         {
             if (!oldest.Cursor.HasEnded && oldest.Cursor.Copy.Partition.View.HighWatermark < oldest.End)
             {
-                return _uncommittedBytes > WindowBytes ? (oldest.Cursor, oldest.End) : null;
+                return _uncommittedBytes > limits.WindowBytes ? (oldest.Cursor, oldest.End) : null;
             }
 
             _uncommittedBytes -= _uncommitted.Dequeue().Bytes;
@@ -402,3 +405,7 @@ internal sealed class MirrorFetcher(BrokerAddress address, MirroredProducers pro
         public long ServedIn { get; set; }
     }
 }
+
+/// <param name="MaxOpenedBytes">Bounds each batch that a proof decompresses.</param>
+/// <param name="WindowBytes">What one fetcher may have appended that is not committed yet.</param>
+internal sealed record MirrorLimits(int MaxOpenedBytes, int WindowBytes = 8 << 20);

@@ -34,10 +34,14 @@ internal sealed class SourceLink : IAsyncDisposable
     public SourceLink(MirrorImage mirror, MirrorParts parts, Action wake)
     {
         (_mirror, _parts, _due) = (mirror, parts, new Signal(parts.Time));
-        Led = new LedMirror(mirror, parts.Partitions, parts.Logs, parts.Time, wake)
-        {
-            MaxOpenedBytes = parts.Work.OpenedBytes / 2,
-        };
+        Led = new LedMirror(
+            mirror,
+            parts.Partitions,
+            parts.Logs,
+            new MirrorLimits(parts.Work.OpenedBytes / 2),
+            parts.Time,
+            wake
+        );
         _routing = Task.Run(RouteAsync);
     }
 

@@ -155,6 +155,30 @@ internal sealed partial class ProducerStates
                 )),
         ];
 
+    /// <summary>
+    /// Ends the source's transactions whose records are all deleted. A replica that was copied since does not know them,
+    /// and would write no marker for them when it leads at a promotion.
+    /// </summary>
+    public void ForgetMirroredBelow(Offset start)
+    {
+        if (Transactions is not { } transactions || !transactions.HasUnstableBelow(start))
+        {
+            return;
+        }
+
+        var deleted = transactions.AllOpen.Where(open =>
+            MirroredProducers.Contains(open.ProducerId) && open.Spans.All.All(span => span.To <= start)
+        );
+        foreach (var producerId in deleted.Select(open => open.ProducerId).ToList())
+        {
+            transactions.CommitWithoutMarker(producerId);
+            if (_states.TryGetValue(producerId, out var state))
+            {
+                Forget(state);
+            }
+        }
+    }
+
     private static ProducerVerdict Invalid(string message) =>
         ProducerVerdict.Reject(ErrorCode.InvalidTxnState, message);
 

@@ -52,6 +52,8 @@ internal sealed class TransactionIndex
 
     public Open? Find(long producerId) => _open.GetValueOrDefault(producerId);
 
+    public bool HasUnstableBelow(Offset offset) => _unstable.Count > 0 && _unstable.Min < offset;
+
     /// <summary>Notes a batch of a transaction that is in the log now.</summary>
     public void Add(in RecordBatchHeader batch, Offset baseOffset, long nowMs) =>
         AddSpan(batch.ProducerId, OffsetSpan.Of(baseOffset, baseOffset + (batch.LastOffsetDelta + 1L)), nowMs);

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Replication;
+using FlyMQ.Cluster.Tests.Model.Mirroring;
 using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
@@ -33,6 +34,7 @@ internal sealed class BrokerProcess : Actor
         (Logs, Local) = (new StoreLoops(this), new HostedPartitions(this));
         (Fetches, Control) = (new FetchLoops(this), new ControlLoops(this));
         Tiering = cluster.Tiers is { } checks ? new TierLoops(this, checks, cluster.Settings.Tiering!) : null;
+        Mirroring = cluster.Source is { } source ? new MirrorLoops(this, source) : null;
         Start(FollowMetadata());
         Start(Join());
     }
@@ -59,6 +61,9 @@ internal sealed class BrokerProcess : Actor
 
     /// <summary>Null without a bucket.</summary>
     public TierLoops? Tiering { get; }
+
+    /// <summary>Null without a mirror.</summary>
+    public MirrorLoops? Mirroring { get; }
 
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
@@ -266,6 +271,7 @@ internal sealed class BrokerProcess : Actor
         Node.IsHarmed &= Node.Process != this;
         Fetches.Start();
         Tiering?.Start();
+        Mirroring?.Start();
         Control.BeatNow();
         Start(OpenListeners());
     }

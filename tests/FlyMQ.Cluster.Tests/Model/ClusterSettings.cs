@@ -36,6 +36,9 @@ internal sealed record ClusterSettings
     /// <summary>Null unless the cluster has a bucket.</summary>
     public TieringOptions? Tiering { get; init; }
 
+    /// <summary>The topic begins as the copy of a source.</summary>
+    public bool Mirrors { get; init; }
+
     public CleanerOptions Cleaner { get; init; } = new();
 
     /// <summary>Chooses which batches stay in the journal's files. Null if none do.</summary>

@@ -43,6 +43,15 @@ internal enum Happening
     DamagedJournal,
     KeptBatchesFreed,
 
+    // These need a mirror.
+    Copy,
+    GapCopied,
+    Bridge,
+    CopyAwaitsFollowers,
+    StopAtCut,
+    StopAtDeletion,
+    AbortByPromotion,
+
     // These need a compacted topic.
     Commit,
     Abort,

@@ -99,6 +99,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
             return;
         }
 
+        process.Mirroring?.OnChanged();
         _throttled.SetRates(image);
         _config = process.Configs.TopicConfig(image, _topic);
         _rules = _rules with
@@ -220,6 +221,8 @@ internal sealed class HostedPartitions(BrokerProcess process)
         var balancesLeaders = process.Cluster.Settings.Controller.BalancesLeaders;
         var assignment = ReplicaAssignments.Of(process.Machine, process.Image, state, balancesLeaders);
         _throttled.Configure(partition, _config!);
+        partition.Mirror = ReplicaAssignments.MirrorMarkOf(_topic!, partition.Id.Partition);
+        process.Mirroring?.OnChanged();
         if (process.Tiering is { } tiering)
         {
             // The last round's retention was allowed for that moment only.

@@ -1,3 +1,4 @@
+using FlyMQ.Cluster.Tests.Model.Mirroring;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model;
@@ -23,6 +24,9 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
 
     /// <summary>Null unless the topic is compacted.</summary>
     public KeyedHistory? Keys => keys == 0 ? null : field ??= new KeyedHistory(world, Fail);
+
+    /// <summary>Null unless the topic begins as a mirror's.</summary>
+    public CopiedHistory? Copies { get; set; }
 
     public Offset End => new(_records.Count);
 
@@ -92,6 +96,12 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
         foreach (var bytes in new RecordBatchReader(batches))
         {
             RecordBatchHeader.TryRead(bytes.Span, out var header);
+            if (Copies is not null && CopiedHistory.Owns(header))
+            {
+                from = ShowCopied(node, bytes, header, from);
+                continue;
+            }
+
             var isOld = Keys is not null && header.BaseOffset < End;
             var batch = header.IsControl
                 ? MarkerOf(bytes, header)
@@ -111,6 +121,7 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
             }
             else if (header.BaseOffset == End)
             {
+                Copies?.EnterOwn(node);
                 Enter(node, batch, header);
                 Keys?.Enter(batch, bytes, header);
             }
@@ -152,7 +163,7 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
         }
 
         var sinceMs = keptSinceMs = _open.TryPeek(out var open) ? open.CreatedAtMs : world.NowMs;
-        var index = _records.FindIndex((int)MayStartAt.Value, batch => batch.CreatedAtMs >= sinceMs);
+        var index = _records.FindIndex((int)Offset.Min(MayStartAt, End).Value, batch => batch.CreatedAtMs >= sinceMs);
         return index < 0 ? End : new Offset(index);
     }
 
@@ -173,6 +184,26 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
     public void GiveUpFrom(Offset offset) => _records.RemoveRange((int)offset.Value, (int)(End - offset));
 
     public void Fail(string finding) => Assert.Fail($"{finding} (Partition {partition}, {world.NowMs} ms.)");
+
+    // The offsets of a gap have the batch after it.
+    private Offset ShowCopied(int node, ReadOnlyMemory<byte> bytes, in RecordBatchHeader header, Offset from)
+    {
+        if (header.BaseOffset >= End)
+        {
+            var next = Copies!.Enter(node, bytes, header);
+            (next.CommittedAt, next.LeaderEpoch) = (header.BaseOffset, header.LeaderEpoch);
+            _records.AddRange(Enumerable.Repeat(next, (int)(header.NextOffset - End)));
+        }
+
+        var batch = BatchAt(header.BaseOffset);
+        var passed = _records.GetRange((int)from.Value, (int)Math.Max(0, header.BaseOffset - from));
+        if (!Copies!.Matches(bytes, header, batch) || !Copies.MayLack(passed.Where(other => other != batch)))
+        {
+            Fail($"Lost: node {node} shows offset {header.BaseOffset} in epoch {header.LeaderEpoch} for {from}.");
+        }
+
+        return header.NextOffset;
+    }
 
     // The leader makes a marker's bytes.
     private Batch MarkerOf(ReadOnlyMemory<byte> bytes, in RecordBatchHeader header) =>

@@ -26,6 +26,12 @@ public enum PlantedFault
     /// <summary>A node answers before the flush of a journal file that it keeps.</summary>
     KeepsWithoutFlush,
 
+    /// <summary>A mirror goes on from its last offset without comparing its last batch with the source's.</summary>
+    CopiesWithoutProof,
+
+    /// <summary>A leader reports a promotion without aborting the source's open transactions.</summary>
+    PromotesWithoutMarkers,
+
     /// <summary>A replica deletes its files as soon as their upload is committed.</summary>
     FreesBeforeCatalog,
 

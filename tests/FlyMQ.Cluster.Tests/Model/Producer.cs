@@ -133,6 +133,9 @@ internal sealed class Producer : Actor
                 break;
             case ErrorCode.OutOfOrderSequenceNumber when !wasFirst || !request.HasMetCurrentLeader:
                 break;
+            case ErrorCode.PolicyViolation when _ledger.Copies is not null && !request.HasMetCurrentLeader:
+                // A deposed leader has not heard of the promotion.
+                break;
             case var error when !error.IsRetriable():
                 _ledger.Fail($"The application gets {error} for {flight.Batch}: {request.Outcome.Message}");
                 break;

@@ -1,3 +1,4 @@
+using FlyMQ.Cluster.Tests.Model.Mirroring;
 using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
@@ -21,13 +22,15 @@ internal sealed class RandomRun
 
     /// <param name="compacts">The topic is compacted, and has transactions.</param>
     /// <param name="tiers">The topic is tiered.</param>
+    /// <param name="mirrors">The topic is copied from a source, and then promoted.</param>
     public RandomRun(
         int seed,
         List<string> story,
         PlantedFault fault = PlantedFault.None,
         bool checksElectable = true,
         bool compacts = false,
-        bool tiers = false
+        bool tiers = false,
+        bool mirrors = false
     )
     {
         World = new World(seed, story);
@@ -54,7 +57,8 @@ internal sealed class RandomRun
             ChecksElectable = checksElectable,
         };
         settings = tiers ? TieredRun.Tiered(settings, World) : settings;
-        _cluster = new SimulatedCluster(World, compacts ? Compacted(settings) : settings);
+        settings = compacts ? Compacted(settings) : settings;
+        _cluster = new SimulatedCluster(World, mirrors ? settings with { Mirrors = true, Keys = 0 } : settings);
         _configured = World.Any(ConfigResource.Topic(SimulatedCluster.TopicName), ConfigResource.AllBrokers);
     }
 
@@ -69,6 +73,12 @@ internal sealed class RandomRun
         (World.SlowShare, World.LostShare) = (World.Any(0, 0.0005, 0.003), World.Any(0, 0.0003, 0.002));
         (_cluster.Quorum.NeedsMajority, _cluster.ReadBytes) = (World.Chance(0.5), World.Any(600, int.MaxValue));
         _cluster.DownMs = () => World.Random.Next(World.Any(50, 800, 3000));
+        if (_cluster.Settings.Mirrors)
+        {
+            Mirror();
+            return;
+        }
+
         foreach (var ledger in _cluster.Ledgers)
         {
             _cluster.Producers.Add(new Producer(_cluster, ledger, id: 10 + ledger.Partition, acks: -1));
@@ -114,6 +124,23 @@ internal sealed class RandomRun
         {
             FailAlone();
         }
+    }
+
+    private void Mirror()
+    {
+        var run = new MirroredRun(_cluster);
+        run.Begin(Repeat, FaultyMs);
+        Repeat(World.Any(600, 1200, 2500), Strike);
+        Repeat(3000, TakeSnapshot);
+        Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
+        if (_leastReplicas is { } least)
+        {
+            Repeat(World.Any(400, 1500, 4000), () => Move(least));
+        }
+
+        World.Run(FaultyMs);
+        _hasEnded = true;
+        run.Finish();
     }
 
     private ClusterSettings Compacted(ClusterSettings settings) =>

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using FlyMQ.Cluster.Tests.Model.Mirroring;
 using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -28,6 +30,12 @@ internal sealed class SimulatedCluster
         [
             .. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys)),
         ];
+        Source = settings.Mirrors ? new SimulatedSource(world, settings) : null;
+        foreach (var ledger in settings.Mirrors ? Ledgers : [])
+        {
+            ledger.Copies = new CopiedHistory(this, ledger, Source!.Logs[ledger.Partition]);
+        }
+
         Nodes = [.. Enumerable.Range(1, settings.Nodes).Select(id => new Node(this, id))];
         Quorum.Commit(new FinalizeMetadataVersion(world.NewId(), MetadataVersions.Latest));
         Array.ForEach(Nodes, node => node.Start());
@@ -46,7 +54,17 @@ internal sealed class SimulatedCluster
             [.. replicas],
             ImmutableSortedDictionary<string, string>.Empty
         );
-        Assert.True(Quorum.Commit(new CreateTopics(world.NewId(), [topic])).IsOk);
+        if (!settings.Mirrors)
+        {
+            Assert.True(Quorum.Commit(new CreateTopics(world.NewId(), [topic])).IsOk);
+            return;
+        }
+
+        var id = MirroredRun.MirrorId;
+        Quorum.Commit(new CreateMirror(world.NewId(), id, "old", SimulatedSource.ClusterId, new("", [], TopicName)));
+        Quorum.Commit(
+            new CreateMirroredTopics(world.NewId(), id, World.StartUnixMs, [new(topic, SimulatedSource.TopicId)])
+        );
     }
 
     public World World { get; }
@@ -61,6 +79,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Null without a bucket.</summary>
     public TierChecks? Tiers { get; }
+
+    /// <summary>Null without a mirror.</summary>
+    public SimulatedSource? Source { get; }
 
     public Node[] Nodes { get; }
 
@@ -152,8 +173,8 @@ internal sealed class SimulatedCluster
         }
     }
 
-    /// <summary>Ends all faults. The cluster has to become whole by itself, with every record of the ledgers.</summary>
-    public void Recover()
+    /// <summary>Ends all faults.</summary>
+    public void Mend()
     {
         World.Tell("The faults end.");
         (World.SlowShare, World.LostShare, RunsController, HoldsAnswer, DownMs) = (0, 0, true, null, () => 200);
@@ -170,7 +191,12 @@ internal sealed class SimulatedCluster
             node.Disk.LosePowerAfter(-1);
             node.Start();
         }
+    }
 
+    /// <summary>Ends all faults. The cluster has to become whole by itself, with every record of the ledgers.</summary>
+    public void Recover()
+    {
+        Mend();
         for (var endMs = World.NowMs + RecoveryMs; !IsWhole; World.Run(100))
         {
             if (World.NowMs > endMs)
