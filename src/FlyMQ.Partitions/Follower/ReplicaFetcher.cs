@@ -247,6 +247,8 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         // These end without an answer from the leader, so the next fetch looks again.
         if (
             position.State == FollowerState.Absent
+            // An old copy that has joined the ISR is none any more, once this node's image shows that.
+            || (position.State == FollowerState.Broken && partition.Log.FenceReason is null)
             || throttle is not null
             || position.Flushed < position.End
             || position.Start < entry.LeadersStart
