@@ -3,7 +3,7 @@
 [ $$ = 1 ] || { echo "Only DocumentedCommands may run this." >&2; exit 2; }
 export PATH=$PWD/src/FlyMQ.Cli/bin/Release/net10.0:$PATH KAFKA_HEAP='-Xmx384m -XX:TieredStopAtLevel=1'
 cd "$TMPDIR" || exit
-echo '127.0.0.1 localhost kafka' > hosts
+echo "127.0.0.1 localhost kafka $HOSTNAME" > hosts
 mount --bind hosts /etc/hosts
 
 blocks_run=0
@@ -55,7 +55,7 @@ same '1 2 3 4 5' read_as kafka:19092 -e
 next 'cat > client.properties'
 if bash block-2 > printed; then false; fi
 grep 'read the access rules, which needs Describe on the cluster' printed
-grep 'list the users, which needs Describe on the cluster' printed
+grep 'list of users may lack some.*lacks Describe on the cluster' printed
 kafka-acls.sh "${at_kafka[@]}" --add --allow-principal User:mirror --operation Describe --group '*' --cluster
 next --dry-run
 grep 'Users to create.*anna, mirror' printed
