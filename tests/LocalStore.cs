@@ -17,7 +17,7 @@ internal sealed class LocalStore : IAsyncDisposable
     private Process? _server;
     private ProcessStartInfo? _start;
 
-    public Uri Endpoint => new($"{(CertificateFile is null ? "http" : "https")}://127.0.0.1:{_port}");
+    public Uri Endpoint => new($"{(CertificateFile is null ? "http" : "https")}://{Host}:{_port}");
 
     public string? Region { get; private set; }
 
@@ -35,10 +35,13 @@ internal sealed class LocalStore : IAsyncDisposable
             ["tiering.s3.certificate_file"] = CertificateFile ?? "",
         };
 
+    private string Host { get; init; } = "";
+
     private string Folder => _certificates.Folder;
 
     /// <param name="kind">minio, minio-tls or garage.</param>
-    public static async Task<LocalStore> StartAsync(string kind)
+    /// <param name="host">Another address is for MinIO without TLS, in a network namespace of the test's.</param>
+    public static async Task<LocalStore> StartAsync(string kind, string host = "127.0.0.1")
     {
         var name = kind.Split('-')[0];
         var program = Programs.Find(name);
@@ -46,7 +49,7 @@ internal sealed class LocalStore : IAsyncDisposable
             program is null,
             $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there."
         );
-        var store = new LocalStore();
+        var store = new LocalStore { Host = host };
         try
         {
             await (name == "garage" ? store.StartGarageAsync(program) : store.StartMinioAsync(program, kind != name));
@@ -92,7 +95,7 @@ internal sealed class LocalStore : IAsyncDisposable
         CertificateFile = hasTls ? _certificates.AuthorityFile : null;
         Start(
             program,
-            ["server", "--quiet", $"--address=127.0.0.1:{_port}", $"--certs-dir={certificates}", $"{Folder}/data"],
+            ["server", "--quiet", $"--address={Host}:{_port}", $"--certs-dir={certificates}", $"{Folder}/data"],
             new()
             {
                 ["MINIO_ROOT_USER"] = KeyId,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using FlyMQ.Verification.Clusters;
+using FlyMQ.Verification.Features;
 using FlyMQ.Verification.Measuring;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Tests;
@@ -21,6 +22,7 @@ var sync = new Option<string[]>("--sync") { DefaultValueFactory = _ => ["commit"
 var cluster = new Option<bool>("--cluster") { Description = "Three nodes, each with a network namespace and a disk in memory (needs root)" };
 var faults = new Option<Fault[]>("--faults") { AllowMultipleArgumentsPerToken = true, Description = "In a cluster: only these kinds of fault" };
 var busy = new Option<bool>("--busy") { Description = "In a cluster: no faults, but clients that never rest and a busy loop for each core. Counts fencings and elections" };
+var everything = new Option<bool>("--everything") { Description = "In a cluster: tiering to MinIO, compaction, all kinds of group, schemas and a mirror too, on nodes of 1 GiB" };
 var outerNetwork = new Option<string>(PrivateNetwork.OuterOption) { Hidden = true };
 var rest = new Option<int?>("--rest-ms") { Description = "The mean rest of a client between its requests; 0, or 100 in a cluster" };
 var topics = new Option<int?>("--topics") { Description = "200, or 12 in a cluster" };
@@ -28,7 +30,7 @@ var producers = new Option<int?>("--producers") { Description = "Producers at an
 var disk = new Option<int?>("--disk-mb") { Description = "The size of a disk in memory that is filled now and then; 0 for the machine's own, which is not. 0, or 256 in a cluster" };
 var avoid = new Option<Avoid>("--avoid") { Description = "What to leave out, separated by commas" };
 var binary = new Option<string>("--binary") { DefaultValueFactory = _ => BrokerBinary.Path, Description = "The broker's program" };
-var soak = new Command("soak", "Runs the broker under a load that knows what must come out, and kills, stops and restarts it meanwhile") { seconds, seed, sync, cluster, faults, busy, outerNetwork, rest, topics, producers, disk, avoid, binary };
+var soak = new Command("soak", "Runs the broker under a load that knows what must come out, and kills, stops and restarts it meanwhile") { seconds, seed, sync, cluster, faults, busy, everything, outerNetwork, rest, topics, producers, disk, avoid, binary };
 soak.SetAction((parsed, interrupt) =>
 {
     var isCluster = parsed.GetValue(cluster);
@@ -41,9 +43,10 @@ soak.SetAction((parsed, interrupt) =>
         DiskMegabytes = parsed.GetValue(disk) ?? (isCluster && !isBusy ? 256 : 0), RestMs = parsed.GetValue(rest) ?? (isCluster && !isBusy ? 100 : 0),
         Avoid = parsed.GetValue(avoid), Binary = parsed.GetValue(binary)!,
     };
+    Func<LoadOptions, TextWriter, CancellationToken, Task<int>> inNamespace = parsed.GetValue(everything) ? AllFeatures.SoakAsync : Soak.RunAsync;
     return !isCluster ? Soak.RunAsync(options, Console.Out, interrupt)
         : parsed.GetValue(outerNetwork) is not { } outer ? PrivateNetwork.RunInsideAsync(args, Console.Out, interrupt)
-        : Soak.RunAsync(options with
+        : inNamespace(options with
         {
             IsCluster = true, HasPrivateNetwork = true, Groups = 3, Readers = 2, Kinds = kinds, ClocksCanJump = kinds.Contains(Fault.ClockJump), MeasuresPauses = !isBusy,
             Steps = isBusy ? (load, chaos) => BusyMachine.RunAsync(load, chaos, options.Duration, Console.Out) : null,

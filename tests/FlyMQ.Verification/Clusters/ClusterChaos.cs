@@ -44,6 +44,8 @@ internal sealed class ClusterChaos(
         {
             _failedClient = fault;
             await ProgressAsync();
+            await using var features = options.Features?.Invoke(new(load, this));
+            await (features?.StartAsync() ?? Task.CompletedTask);
             await using var pauses = _pauses = options.MeasuresPauses ? new PauseWatch(cluster, load, this) : null;
             await (pauses?.StartAsync() ?? Task.CompletedTask);
             await (options.Steps?.Invoke(load, this) ?? Task.CompletedTask);
@@ -70,6 +72,7 @@ internal sealed class ClusterChaos(
 
             await HealAsync();
             await (pauses?.VerifyAsync() ?? Task.CompletedTask);
+            await (features?.VerifyAsync() ?? Task.CompletedTask);
         });
 
     public Task<bool> KillAndStartAsync() =>

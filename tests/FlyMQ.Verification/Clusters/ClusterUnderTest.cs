@@ -30,6 +30,7 @@ internal sealed class ClusterUnderTest
     public ClusterUnderTest(LoadOptions options, Topics topics)
     {
         _options = options;
+        Settings = new(options.Settings);
         Folder = Directory.CreateTempSubdirectory("flymq-verify-").FullName;
         Network = options.HasPrivateNetwork ? new PrivateNetwork() : null;
         foreach (var node in options.BeginsAlone ? [Ids[0]] : Ids)
@@ -57,7 +58,7 @@ internal sealed class ClusterUnderTest
     public Routes Routes { get; }
 
     /// <summary>Keys that the nodes get at their next starts, in addition to the usual ones or in their place.</summary>
-    public Dictionary<string, string> Settings { get; } = [];
+    public Dictionary<string, string> Settings { get; }
 
     /// <summary>How often each <see cref="Fault"/> was made.</summary>
     public long[] Faults { get; } = new long[Enum.GetValues<Fault>().Length];
@@ -71,6 +72,9 @@ internal sealed class ClusterUnderTest
     public bool HasEnded => _hasEnded;
 
     public string Situation => $"life {Life}, fault {Faults.Sum()}: {_lastNote}";
+
+    private string[] HeapLimit =>
+        _options.HeapBytes > 0 ? ["env", $"DOTNET_GCHeapHardLimit={_options.HeapBytes:X}"] : [];
 
     public BrokerUnderTest this[int node] => _nodes[node];
 
@@ -142,7 +146,12 @@ internal sealed class ClusterUnderTest
         var sync = _options.SyncModes[random.Next(_options.SyncModes.Count)];
         this[node]
             .Start(
-                [.. DiskOf(node)?.Enter ?? [], .. Network?.Enter(node) ?? [], .. ClockOf(node)?.Enter() ?? []],
+                [
+                    .. DiskOf(node)?.Enter ?? [],
+                    .. Network?.Enter(node) ?? [],
+                    .. ClockOf(node)?.Enter() ?? [],
+                    .. HeapLimit,
+                ],
                 sync,
                 SettingsOf(node, journal, random)
             );

@@ -15,6 +15,9 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     /// <summary>The exit code of a run that this user cannot make.</summary>
     public const int Skipped = 77;
 
+    /// <summary>An address in the load's namespace that all nodes reach.</summary>
+    public const string SharedHost = "10.0.0.1";
+
     private const string Needs =
         "unshare --net --mount sh -c 'ip link add name probe type veth peer name peer "
         + "&& tc qdisc add dev probe root htb && tc qdisc add dev peer root tbf rate 1mbit burst 8k latency 1s' "
@@ -66,7 +69,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
         }
 
         _hasArrived = true;
-        RunAsync("ip link set lo up").GetAwaiter().GetResult();
+        RunAsync($"ip link set lo up && ip address add {SharedHost}/32 dev lo").GetAwaiter().GetResult();
         var ending = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         new Thread(() =>
         {

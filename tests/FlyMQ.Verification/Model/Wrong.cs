@@ -59,4 +59,6 @@ internal enum Wrong
     Step,
     /// <summary>A fencing, a demotion or an election in a cluster that had no fault.</summary>
     Unsteady,
+    /// <summary>A node whose memory, handles or threads keep growing.</summary>
+    Growth,
 }

@@ -48,6 +48,9 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     /// <summary>The value of <c>storage.sync</c> at the last start.</summary>
     public string Sync { get; private set; } = "";
 
+    /// <summary>Of the present life, or of the last one.</summary>
+    public int ProcessId => _process!.Id;
+
     public bool HasEnded => _process is not { HasExited: false };
 
     /// <summary>No thread runs. After <see cref="Pause"/> each one first ends the write that it is in.</summary>

@@ -1,4 +1,5 @@
 using FlyMQ.Verification.Clusters;
+using FlyMQ.Verification.Features;
 
 namespace FlyMQ.Verification.Running;
 
@@ -47,6 +48,12 @@ internal sealed record LoadOptions
     public int RestMs { get; init; }
     /// <summary>The topics keep only seconds on the disk. The nodes need the settings of a bucket.</summary>
     public bool IsTiered { get; init; }
+    /// <summary>Keys that all nodes of a cluster get.</summary>
+    public Dictionary<string, string> Settings { get; init; } = [];
+    /// <summary>The limit of each node's heap in a cluster; 0 for none.</summary>
+    public long HeapBytes { get; init; }
+    /// <summary>Makes what uses further features of a cluster during its faults.</summary>
+    public Func<FeatureScene, IFeatureCheck>? Features { get; init; }
     /// <summary>The broker's program.</summary>
     public required string Binary { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using FlyMQ.Compatibility.Processes;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Running;
 
@@ -41,10 +42,21 @@ public sealed class ClusterLoadTests
     /// <summary>The soak as people run it. It makes every kind of fault before it repeats one.</summary>
     [Fact]
     [Trait("long", "cluster")]
-    public async Task Every_record_is_in_its_place_after_faults_of_processes_network_and_disks()
+    public async Task Every_record_is_in_its_place_after_faults_of_processes_network_and_disks() =>
+        Assert.Matches("records equal on three replicas +[1-9]", await SoakAsync("150", "--cluster"));
+
+    [Fact]
+    [Trait("long", "everything")]
+    public async Task All_features_at_once_keep_their_promises_under_those_faults()
+    {
+        Assert.SkipWhen(Programs.Find("minio") is null, "minio is not installed.");
+        Assert.Matches(" [1-9][0-9]* mirrored records", await SoakAsync("150", "--cluster", "--everything"));
+    }
+
+    private static async Task<string> SoakAsync(params string[] arguments)
     {
         var cancellation = TestContext.Current.CancellationToken;
-        var start = new ProcessStartInfo(Environment.ProcessPath!, ["soak", "150", "--cluster"])
+        var start = new ProcessStartInfo(Environment.ProcessPath!, ["soak", .. arguments])
         {
             RedirectStandardOutput = true,
         };
@@ -56,6 +68,6 @@ public sealed class ClusterLoadTests
         Assert.SkipWhen(soak.ExitCode == PrivateNetwork.Skipped, output);
         TestContext.Current.TestOutputHelper?.WriteLine(output);
         Assert.True(soak.ExitCode == 0, output);
-        Assert.Matches("records equal on three replicas +[1-9]", output);
+        return output;
     }
 }
