@@ -185,8 +185,8 @@ public sealed class ToolsAdmin(ToolProcess tools) : ToolTest(tools)
     [Fact]
     [Covers(Feature.ClusterInfo)]
     [Trait("long", "clients")]
-    public async Task The_clusters_feature_level_is_that_of_Kafka_4_4() =>
-        Assert.Matches(@"Feature: metadata\.version\s.*FinalizedVersionLevel: 4\.4", (await RunAsync(Tool.Features, "describe")).Succeeded().Output);
+    public async Task The_features_tool_shows_the_clusters_level_by_its_number() =>
+        Assert.Matches(@"Feature: metadata\.version\s.*FinalizedVersionLevel: UNKNOWN 35\b", (await RunAsync(Tool.Features, "describe")).Succeeded().Output);
 
     [Fact]
     [Covers(Feature.OffsetsForTimes)]

@@ -59,8 +59,8 @@ final class ConsumerOperations {
     private JsonNode join(JsonNode request) {
         Map<String, Object> configs = new HashMap<>();
         configs.put("group.id", request.get("group").asText());
-        configs.put("enable.auto.commit", request.get("autoCommit").asBoolean());
-        if (request.get("consumerProtocol").asBoolean()) {
+        configs.put("enable.auto.commit", request.path("autoCommit").asBoolean());
+        if (request.path("consumerProtocol").asBoolean()) {
             configs.put("group.protocol", "consumer");
             configs.put("group.remote.assignor", request.get("assignor").asText());
         } else {

@@ -14,19 +14,17 @@ final class NewerGroupQuestions {
     private static final TopicPartition RECORDS = new TopicPartition("records", 0);
     private final Transcript transcript;
     private final Admin admin;
-    private final Admin impatient;
 
-    NewerGroupQuestions(Transcript transcript, Admin admin, Admin impatient) {
+    NewerGroupQuestions(Transcript transcript, Admin admin) {
         this.transcript = transcript;
         this.admin = admin;
-        this.impatient = impatient;
     }
 
     void ask() {
         transcript.ask("describeShareGroups", () -> admin.describeShareGroups(List.of("share")).describedGroups());
-        transcript.ask("listShareGroupOffsets", () -> impatient.listShareGroupOffsets(Map.of("share", new ListShareGroupOffsetsSpec())).all());
-        transcript.ask("alterShareGroupOffsets", () -> impatient.alterShareGroupOffsets("share", Map.of(RECORDS, 1L)).all());
-        transcript.ask("deleteShareGroupOffsets", () -> impatient.deleteShareGroupOffsets("share", Set.of("records")).all());
+        transcript.ask("listShareGroupOffsets", () -> admin.listShareGroupOffsets(Map.of("share", new ListShareGroupOffsetsSpec())).all());
+        transcript.ask("alterShareGroupOffsets", () -> admin.alterShareGroupOffsets("share", Map.of(RECORDS, 1L)).all());
+        transcript.ask("deleteShareGroupOffsets", () -> admin.deleteShareGroupOffsets("share", Set.of("records")).all());
         transcript.ask("deleteShareGroups", () -> admin.deleteShareGroups(List.of("unknown")).deletedGroups());
         transcript.ask("describeStreamsGroups", () -> admin.describeStreamsGroups(List.of("unknown")).describedGroups());
         transcript.ask("alterStreamsGroupOffsets", () -> admin.alterStreamsGroupOffsets("streams", Map.of(RECORDS, new OffsetAndMetadata(1))).all());

@@ -50,7 +50,7 @@ public final class SideBySide {
             new RecordQuestions(transcript, admin, impatient).ask();
             new ConsumerQuestions(transcript, clients, admin).ask();
             new GroupQuestions(transcript, clients, admin).ask();
-            new NewerGroupQuestions(transcript, admin, impatient).ask();
+            new NewerGroupQuestions(transcript, admin).ask();
             new TransactionQuestions(transcript, clients, admin, impatient).ask();
             new SecurityQuestions(transcript, clients, admin).ask();
             new WireQuestions(transcript, clients, admin, wire).ask();
