@@ -196,7 +196,7 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         await _target.MirrorAsync(_source);
         await _target.ReachesAsync(3);
         _source.RawAnswer = [0, 0x10, 0, 0, 1, 2, 3];
-        await UntilAsync(() => _target.Figures?.LagMs > 0, "the silence");
+        await UntilAsync(() => _source.HasSentRawAnswer, "the broken answer");
 
         await _target.PromoteAsync();
 

@@ -41,6 +41,8 @@ internal sealed class ScriptedSource : IAsyncDisposable
     /// <summary>Sent instead of the answer to each fetch.</summary>
     public byte[]? RawAnswer { get; set; }
 
+    public bool HasSentRawAnswer { get; private set; }
+
     public async ValueTask DisposeAsync()
     {
         await _ending.CancelAsync();
@@ -90,6 +92,7 @@ internal sealed class ScriptedSource : IAsyncDisposable
         var (key, version, correlationId, _) = RequestHeader.Read(ref reader);
         if (key == ApiKey.Fetch && RawAnswer is { } raw)
         {
+            HasSentRawAnswer = true;
             return raw;
         }
 
