@@ -59,7 +59,7 @@ internal sealed partial class FixedRate(Settings settings)
 
     private Result Consume()
     {
-        using var connection = new Connection(settings.ConsumerBootstrap ?? settings.Bootstrap);
+        using var connection = new Connection(settings.Bootstrap);
         var latencies = new List<long>();
         var end = _batches * settings.BatchRecords;
         for (var offset = 0L; offset < end;)

@@ -2,7 +2,6 @@ using System.CommandLine;
 using FlyMQ.Load;
 using FlyMQ.Load.Cluster;
 using FlyMQ.Load.Compare;
-using FlyMQ.Load.Mirror;
 
 var bootstrap = new Option<string>("--bootstrap") { DefaultValueFactory = _ => "127.0.0.1:9092", Description = "host:port of a broker, or USER:PASSWORD@host:port" };
 var topic = new Option<string>("--topic") { DefaultValueFactory = _ => "load", Description = "Created when it is not there" };
@@ -52,4 +51,4 @@ waiting.SetAction(parsed =>
 var port = new Option<int>("--port") { DefaultValueFactory = _ => 4318 };
 var sink = new Command("sink", "Takes what an OTLP exporter posts and throws it away") { port };
 sink.SetAction(parsed => new Sink(parsed.GetValue(port)).Run());
-return new RootCommand("Load on a Kafka broker that costs the machine as little as can be, so that it is the broker that is measured.") { produce, consume, many, waiting, sink, CompareCommand.Create(), ScaleCommand.Create(), MirrorCommand.Create() }.Parse(args).Invoke();
+return new RootCommand("Load on a Kafka broker that costs the machine as little as can be, so that it is the broker that is measured.") { produce, consume, many, waiting, sink, CompareCommand.Create(), ScaleCommand.Create() }.Parse(args).Invoke();

@@ -12,9 +12,6 @@ internal sealed record Settings(
     /// <summary>The pace of <see cref="FixedRate"/>.</summary>
     public int BatchesPerSecond { get; init; } = FixedRate.BatchesPerSecond;
 
-    /// <summary>Where <see cref="FixedRate"/> reads, if that is another broker.</summary>
-    public string? ConsumerBootstrap { get; init; }
-
     public CompressionType Compression { get; init; }
 
     /// <summary>Each connection is an <see cref="IdempotentProducer"/>.</summary>
