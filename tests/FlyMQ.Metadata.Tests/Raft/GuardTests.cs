@@ -113,9 +113,10 @@ public sealed class GuardTests
 
         await cluster.StartAsync(2, 3);
         await (isOn ? UntilAsync(() => cluster.LogOf(2).Has("Node 2 waits for node 1.")) : cluster.BarrierAsync(2, 3));
-        await cluster.StartAsync(1);
+        // Without the guard node 1 stays away. Its term may have had a second leader, so it need never agree again.
+        await cluster.StartAsync(isOn ? [1] : []);
 
-        Assert.Equal(isOn ? ["acknowledged"] : [], await cluster.AgreedKeysAsync());
+        Assert.Equal(isOn ? ["acknowledged"] : [], isOn ? await cluster.AgreedKeysAsync() : cluster.KeysOf(3));
     }
 
     [Theory, InlineData(true), InlineData(false)]
