@@ -15,14 +15,18 @@ namespace FlyMQ.Server.Tests;
 /// </summary>
 public sealed class WaitingMethodsTests
 {
-    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, and steps of the start, the stop and a restore.</summary>
+    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, the loop of the mirrors, and steps of the start, the stop and a restore.</summary>
     private static readonly string[] Alone = ["GroupLags.<TakeAsync>", "LocalPartitions.<LeaveUnknownLogsAsync>", "ReplicaStore.<OpenAsync>", "BrokerLifecycle.<LeaveAsync>",
-        "ArrivalExchange.<LookAsync>", "MembershipAudit.<RecordShutdownAsync>", "ClusterRestore.<PlanAsync>", "ClusterRestore.<WriteAsync>", "RestoredGroups.<WriteAsync>"];
+        "ArrivalExchange.<LookAsync>", "MembershipAudit.<RecordShutdownAsync>", "ClusterRestore.<PlanAsync>", "ClusterRestore.<WriteAsync>", "RestoredGroups.<WriteAsync>",
+        "MirrorsSection.<WriteAsync>", "MirrorServices.<RunAsync>", "MirrorServices.<LinkAsync>", "MirrorServices.<TryReportAsync>"];
+
+    /// <summary>These compare one image with a mirror's source. Only the controller and users with Alter on the cluster begin them.</summary>
+    private static readonly string[] OfOperators = ["Comparison.<OfAsync>", "MirrorPlanner.<PlanAsync>"];
 
     [Fact]
     public void No_request_keeps_an_image_of_the_metadata_while_it_waits()
     {
-        string[] keeping = [.. new[] { typeof(WorkLimits), typeof(HealthMonitor), typeof(AdminApi), typeof(StateLimits), typeof(BrokerProcess) }.SelectMany(t => KeepersIn(t.Assembly)).Except(Alone)];
+        string[] keeping = [.. new[] { typeof(WorkLimits), typeof(HealthMonitor), typeof(AdminApi), typeof(StateLimits), typeof(BrokerProcess) }.SelectMany(t => KeepersIn(t.Assembly)).Except(Alone).Except(OfOperators)];
 
         Assert.True(keeping.Length == 0, $"These methods keep an image across an await:\n{string.Join('\n', keeping)}");
     }
@@ -43,7 +47,10 @@ public sealed class WaitingMethodsTests
     private static IEnumerable<string> KeepersIn(Assembly assembly) =>
         from type in assembly.GetTypes()
         where type.IsAssignableTo(typeof(IAsyncStateMachine)) && Keeps(type, [])
-        select $"{type.DeclaringType!.Name}.{type.Name[..(type.Name.LastIndexOf('>') + 1)]}";
+        select $"{OwnerOf(type).Name}.<{type.Name.TrimStart('<').Split('>')[0]}>";
+
+    // A lambda or local function counts for the method that has it.
+    private static Type OwnerOf(Type type) => type.Name.StartsWith('<') ? OwnerOf(type.DeclaringType!) : type;
 
     // A state machine has a field for each variable that lives across an await, or for the closure that holds the variable.
     private static bool Keeps(Type type, HashSet<Type> seen) => seen.Add(type) && type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Any(

@@ -38,8 +38,8 @@ internal static class MirrorRoutes
     internal static async Task<Page<MirrorInfo>> ListAsync(AdminCall call)
     {
         await call.CatchUpAsync();
-        var image = call.Image;
-        var all = await Task.WhenAll(image.Mirrors.Values.Select(mirror => StatusOfAsync(call, image, mirror)));
+        var asked = await Task.WhenAll(call.Image.Mirrors.Values.Select(mirror => StatusOfAsync(call, mirror)));
+        var all = asked.OfType<MirrorStatus>().ToList();
         return call.PageOf(all.Select(status => status.Mirror), mirror => mirror.Name) with
         {
             MissingNodes = [.. all.SelectMany(status => status.MissingNodes).Distinct().Order()],
@@ -49,8 +49,7 @@ internal static class MirrorRoutes
     internal static async Task<MirrorStatus> StatusAsync(AdminCall call)
     {
         await call.CatchUpAsync();
-        var image = call.Image;
-        return await StatusOfAsync(call, image, MirrorOf(call, image));
+        return await StatusOfAsync(call, MirrorOf(call, call.Image)) ?? throw NotFound(call);
     }
 
     internal static async Task<MirrorPlan> CreateAsync(AdminCall call, CreateMirror body)
@@ -177,10 +176,13 @@ internal static class MirrorRoutes
     }
 
     private static MirrorImage MirrorOf(AdminCall call, ClusterImage image) =>
-        image.Mirrors.GetValueOrDefault(call.Name("mirror"))
-        ?? throw ApiException.Of(ErrorCode.ResourceNotFound, $"The mirror {call.Name("mirror")}");
+        image.Mirrors.GetValueOrDefault(call.Name("mirror")) ?? throw NotFound(call);
 
-    private static async Task<MirrorStatus> StatusOfAsync(AdminCall call, ClusterImage image, MirrorImage mirror)
+    private static ApiException NotFound(AdminCall call) =>
+        ApiException.Of(ErrorCode.ResourceNotFound, $"The mirror {call.Name("mirror")}");
+
+    /// <returns>Null if the mirror was deleted while the nodes were asked.</returns>
+    private static async Task<MirrorStatus?> StatusOfAsync(AdminCall call, MirrorImage mirror)
     {
         var ends = await CopiedEnds.AskAsync(call.Cluster, mirror, topics: null, call.Aborted);
         string security;
@@ -194,7 +196,10 @@ internal static class MirrorRoutes
             security = "cannot be decrypted";
         }
 
-        return StatusRules.Of(mirror, image, ends, security);
+        var image = call.Image;
+        return image.Mirrors.TryGetValue(mirror.Name, out var now) && now.Id == mirror.Id
+            ? StatusRules.Of(now, image, ends, security)
+            : null;
     }
 
     /// <summary>Connects with settings that a request has brought.</summary>
