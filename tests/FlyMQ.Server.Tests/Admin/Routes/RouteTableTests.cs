@@ -50,7 +50,7 @@ public sealed class RouteTableTests(SharedBroker shared)
         foreach (var (method, pattern, info) in Routes)
         {
             var row = Assert.Single(rows, row => row.StartsWith($"| `{method} {pattern}` |", StringComparison.Ordinal));
-            Assert.StartsWith($" {RightOf(info.Right)}", row.Split('|')[4], StringComparison.Ordinal);
+            Assert.StartsWith($" {RightOf(info.Right)}", row.Split('|')[2], StringComparison.Ordinal);
         }
     }
 
