@@ -30,7 +30,7 @@ internal static class S3Clients
             IgnoreConfiguredEndpointUrls = true,
             // With the default, a range is sent in many small writes.
             BufferSize = 64 << 10,
-            HttpClientFactory = new Connections(bucket),
+            HttpClientFactory = new Connections(bucket.Endpoint, bucket.CertificateFile),
         };
         if (bucket.Endpoint is { } endpoint)
         {
@@ -55,29 +55,38 @@ internal static class S3Clients
     // A native binary cannot load it by reflection. Without explicit credentials it would look for them again, and deadlock.
     private static void RegisterTokenService(RegionEndpoint region) =>
         GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(
-            _ => new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), region)
+            _ => new AmazonSecurityTokenServiceClient(
+                new AnonymousAWSCredentials(),
+                new AmazonSecurityTokenServiceConfig
+                {
+                    RegionEndpoint = region,
+                    HttpClientFactory = new Connections(endpoint: null, certificateFile: null),
+                }
+            )
         );
 
-    private sealed class Connections(BucketOptions bucket) : HttpClientFactory
+    private sealed class Connections(Uri? endpoint, string? certificateFile) : HttpClientFactory
     {
         /// <summary>A store's addresses change, and a new connection looks them up again.</summary>
         private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(2);
 
         private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-        private readonly X509ChainPolicy? _trust = TrustOf(bucket.CertificateFile);
+        private readonly X509ChainPolicy? _trust = TrustOf(certificateFile);
 
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
             new(
-                new SocketsHttpHandler
-                {
-                    AllowAutoRedirect = false,
-                    AutomaticDecompression = DecompressionMethods.None,
-                    ConnectTimeout = ConnectTimeout,
-                    PooledConnectionLifetime = Lifetime,
-                    UseProxy = bucket.Endpoint?.IsLoopback != true,
-                    SslOptions = { CertificateChainPolicy = _trust },
-                }
+                new WholeAnswers(
+                    new SocketsHttpHandler
+                    {
+                        AllowAutoRedirect = false,
+                        AutomaticDecompression = DecompressionMethods.None,
+                        ConnectTimeout = ConnectTimeout,
+                        PooledConnectionLifetime = Lifetime,
+                        UseProxy = endpoint?.IsLoopback != true,
+                        SslOptions = { CertificateChainPolicy = _trust },
+                    }
+                )
             )
             {
                 Timeout = Timeout.InfiniteTimeSpan,

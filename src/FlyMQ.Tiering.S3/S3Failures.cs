@@ -9,10 +9,12 @@ namespace FlyMQ.Tiering.S3;
 internal enum S3Cause
 {
     Address,
+    Handshake,
     Certificate,
     Region,
     Bucket,
     Key,
+    Secret,
     Right,
     Clock,
 
@@ -43,6 +45,8 @@ internal static class S3Failures
         error switch
         {
             AmazonServiceException { StatusCode: > 0 } answer => CauseOf(answer),
+            // Only its text tells the two apart.
+            AuthenticationException when !error.Message.Contains("cert", StringComparison.Ordinal) => S3Cause.Handshake,
             AuthenticationException or CryptographicException => S3Cause.Certificate,
             // The SDK has found no credentials, or their source has refused.
             AmazonClientException => S3Cause.Key,
@@ -57,7 +61,8 @@ internal static class S3Failures
         {
             ("NoSuchKey", _) => S3Cause.MissingObject,
             ("NoSuchBucket" or "InvalidBucketName", _) => S3Cause.Bucket,
-            ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "ExpiredToken" or "InvalidToken", _) => S3Cause.Key,
+            ("InvalidAccessKeyId" or "ExpiredToken" or "InvalidToken", _) => S3Cause.Key,
+            ("SignatureDoesNotMatch", _) => S3Cause.Secret,
             ("RequestTimeTooSkewed", _) => S3Cause.Clock,
             ("AuthorizationHeaderMalformed" or "PermanentRedirect" or "IllegalLocationConstraintException", _) =>
                 S3Cause.Region,
@@ -72,10 +77,12 @@ internal static class S3Failures
         cause switch
         {
             S3Cause.Address => "no S3 store answers at this address",
+            S3Cause.Handshake => "the TLS handshake has failed; a store without TLS needs http://",
             S3Cause.Certificate => "the store's certificate is not trusted",
             S3Cause.Region => "the bucket is in another region",
             S3Cause.Bucket => "there is no such bucket",
             S3Cause.Key => "the store does not accept the credentials",
+            S3Cause.Secret => "the store does not accept the key's secret",
             S3Cause.Right => "the credentials lack the right",
             S3Cause.Clock => "the clocks of this machine and of the store differ",
             S3Cause.MissingObject => "there is no such object",

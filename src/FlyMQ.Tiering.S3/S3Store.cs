@@ -179,6 +179,8 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
+            // A fetch calls on a thread that polls clients' sockets, and the SDK may block to find its credentials.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             return await call(_client.Value, ending.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
@@ -191,6 +193,11 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
                     : error,
                 $"{verb} s3://{bucket.Name}/{key}"
             );
+        }
+        finally
+        {
+            // An object's last bytes arrive on such a thread too. The caller must not check or compact them there.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
     }
 }

@@ -102,6 +102,8 @@ internal static class BucketKeys
                 $"needs its place; accepted: with {Region.Name} for AWS, or with {Endpoint.Name}",
             { UsesPlatformCredentials: true, AccessKeyId: null, SecretAccessKey: null }
             or { UsesPlatformCredentials: false, AccessKeyId: not null, SecretAccessKey: not null } => null,
+            { UsesPlatformCredentials: false, AccessKeyId: not null } =>
+                $"needs the key's secret; accepted: with {SecretAccessKey.Name}, best as the variable {SecretAccessKey.EnvironmentName}",
             _ =>
                 $"needs one kind of credentials; accepted: with {AccessKeyId.Name} and {SecretAccessKey.Name}, or with {PlatformCredentials.Name}",
         };

@@ -29,11 +29,14 @@ internal static class BucketProblems
 
         OptionKey key = cause switch
         {
-            S3Cause.Address or S3Cause.Store when bucket.Endpoint is not null => BucketKeys.Endpoint,
+            S3Cause.Address or S3Cause.Handshake or S3Cause.Store when bucket.Endpoint is not null =>
+                BucketKeys.Endpoint,
             S3Cause.Address or S3Cause.Region => BucketKeys.Region,
             S3Cause.Certificate => BucketKeys.CertificateFile,
-            S3Cause.Key or S3Cause.Right when bucket.UsesPlatformCredentials => BucketKeys.PlatformCredentials,
+            S3Cause.Key or S3Cause.Secret or S3Cause.Right when bucket.UsesPlatformCredentials =>
+                BucketKeys.PlatformCredentials,
             S3Cause.Key or S3Cause.Right => BucketKeys.AccessKeyId,
+            S3Cause.Secret => BucketKeys.SecretAccessKey,
             _ => BucketKeys.Bucket,
         };
         var entry = config.Entries.First(entry => entry.Key == key);

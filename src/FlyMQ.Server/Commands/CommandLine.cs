@@ -68,7 +68,8 @@ internal static class CommandLine
         check.SetAction(parsed => WithConfig(parsed, loaded =>
         {
             Warn(loaded, output);
-            output.Out.WriteLine("The configuration is good.");
+            var tried = loaded.Options!.Bucket.Name is { } bucket ? $", and the bucket {bucket} works" : "";
+            output.Out.WriteLine($"The configuration is good{tried}.");
             return Task.FromResult(Ok);
         }, opensFiles: true));
 

@@ -13,6 +13,7 @@ public sealed class BucketKeysTests
         "bucket=records region=r access_key_id=id secret_access_key=hunter2 platform_credentials=true",
         "needs one kind"
     )]
+    [InlineData("bucket=records region=r access_key_id=id", "FLYMQ_TIERING_S3_SECRET_ACCESS_KEY")]
     [InlineData("endpoint=https://id:hunter2@localhost", "without a login")]
     [InlineData("endpoint=localhost:9000", "https://HOST[:PORT]")]
     [InlineData("endpoint=http://localhost/records", "without the bucket")]

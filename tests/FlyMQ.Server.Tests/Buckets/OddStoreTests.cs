@@ -87,16 +87,43 @@ public sealed class OddStoreTests : IDisposable
         Assert.EndsWith("(No answer within 30 s.)", error.Message);
     }
 
+    [Fact]
+    public async Task A_store_without_TLS_is_not_blamed_for_its_certificate()
+    {
+        _listener.Start();
+        using var store = StoreAt("https");
+        _ = RefuseAllAsync();
+
+        var error = await Assert.ThrowsAsync<ObjectStoreException>(() => ReadAsync(store));
+
+        Assert.Contains("a store without TLS needs http://", error.Message);
+
+        async Task RefuseAllAsync()
+        {
+            while (true)
+            {
+                using var client = await _listener.AcceptSocketAsync(_ending.Token);
+                await client.SendAsync("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray(), _ending.Token);
+                while (await client.ReceiveAsync(new byte[4096], _ending.Token) > 0) { }
+            }
+        }
+    }
+
     private Task<int> ReadAsync(S3Store store) => store.GetAsync("key", position: 2, new byte[4], _ending.Token);
 
     private S3Store Serve(string head, string body, bool hangs = false)
     {
         _listener.Start();
         _ = AnswerAllAsync(Encoding.ASCII.GetBytes($"{head}\r\nConnection: close\r\n\r\n{body}"), hangs, _ending.Token);
+        return StoreAt("http");
+    }
+
+    private S3Store StoreAt(string scheme)
+    {
         var bucket = new BucketOptions
         {
             Name = "records",
-            Endpoint = new Uri($"http://{_listener.LocalEndpoint}"),
+            Endpoint = new Uri($"{scheme}://{_listener.LocalEndpoint}"),
             AccessKeyId = "id",
             SecretAccessKey = "secret",
         };

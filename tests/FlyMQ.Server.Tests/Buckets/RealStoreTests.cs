@@ -23,10 +23,10 @@ public sealed class RealStoreTests
         await using var server = await LocalStore.StartAsync("minio-tls");
         var bucket = OptionsOf(server);
 
-        Assert.Equal("The configuration is good.\n", await CheckAsync(bucket));
+        Assert.Equal("The configuration is good, and the bucket records works.\n", await CheckAsync(bucket));
         await AssertNamesAsync(bucket with { Name = "other" }, "bucket", "there is no such bucket");
         await AssertNamesAsync(bucket with { AccessKeyId = "other" }, "access_key_id", "does not accept");
-        await AssertNamesAsync(bucket with { SecretAccessKey = "hunter2" }, "access_key_id", "SignatureDoesNotMatch");
+        await AssertNamesAsync(bucket with { SecretAccessKey = "hunter2" }, "secret_access_key", "key's secret");
         await AssertNamesAsync(bucket with { CertificateFile = null }, "certificate_file", "not trusted");
         var withoutTls = new UriBuilder(bucket.Endpoint!) { Scheme = "http" }.Uri;
         await AssertNamesAsync(bucket with { Endpoint = withoutTls }, "endpoint", "Writing s3://records/flymq/checks/");
