@@ -27,11 +27,12 @@ internal static class LastingMemory
 
         var ofLogs = (partitions * (7 << 10)) + (segments << 10) + storage.IndexMemoryBytes + (producers * 550);
         var ofMetadata = (2.5 * state.Image.ConfigBytes) + (4 * work.AclBytes) + RememberedResults;
+        var ofTrash = options.Bucket.Name is not null && options.Tiering.TrashMs > 0 ? state.Image.ConfigBytes : 0;
         var shards = Math.Max(GroupOptions.UsualShards, options.Topics.OffsetsPartitions);
         var ofShards = (2.4 * shards * groups.Groups.ForOneOf(shards).UnusedBytes) + ((long)(shards - GroupOptions.UsualShards) * BytesOfShard);
         var ofGroups = (GroupMemory.LimitsWithReserve * ((double)groups.OffsetMemoryBytes + groups.MemberMemoryBytes)) + (GroupMemory.NewLimitsWithReserve * groups.AssignmentMemoryBytes)
             + ofShards + (135L * work.FirstOffsets) + (410L * work.LagPositions);
-        return ofLogs + ofMetadata + ofGroups + TransactionMemory.MostBytes(groups.Transactions) + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
+        return ofLogs + ofMetadata + ofTrash + ofGroups + TransactionMemory.MostBytes(groups.Transactions) + ((long)BytesOfPair * state.Limit(options.Metrics.Limits).MaxPairs);
     }
 
     /// <summary>The warning for limits that leave no memory for requests; null if they fit. A machine that is too small anyway has a warning of its own.</summary>

@@ -12,6 +12,9 @@ internal static class MemoryDefaults
     /// <summary>With less memory than this, the shares leave too little for the broker itself.</summary>
     public const long SmallestBytes = 512L << 20;
 
+    /// <summary>With a bucket, the offsets make room for the trash of tiered topics.</summary>
+    public const int PartOfOffsetsWithTrash = 20;
+
     private const long Mebi = 1 << 20;
 
     /// <summary>Every key whose default follows the memory. The default is the memory divided by <c>Part</c>, unless the key's own default is less.</summary>
@@ -27,6 +30,7 @@ internal static class MemoryDefaults
         (OffsetKeys.MemoryBytes, 16),
         (TransactionKeys.MemoryBytes, 48),
         (MetricsKeys.MaxBytes, 16),
+        (TieringKeys.CacheBytes, 8),
     ];
 
     /// <summary>The lowered defaults, as settings for the keys that have none.</summary>
@@ -38,8 +42,10 @@ internal static class MemoryDefaults
         var settings = new List<OptionSetting>();
         foreach (var (key, part) in Shares)
         {
+            var makesRoom = key == OffsetKeys.MemoryBytes && values.GetValueOrDefault(BucketKeys.Bucket) is not null;
+
             // Whole MiB, and no less than any key accepts.
-            var bytes = Math.Max(8, memoryBytes / part / Mebi) * Mebi;
+            var bytes = Math.Max(8, memoryBytes / (makesRoom ? PartOfOffsetsWithTrash : part) / Mebi) * Mebi;
 
             // The memory for requests must hold the largest request.
             if (key == NetworkKeys.RequestMemoryBytes && values.TryGetValue(NetworkKeys.SocketRequestMaxBytes, out var largest))

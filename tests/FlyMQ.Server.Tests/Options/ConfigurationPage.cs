@@ -54,6 +54,8 @@ internal static class ConfigurationPage
             |---|---|---|
             {{string.Join('\n', MemoryDefaults.Shares.Select(s => $"| `{s.Key.Name}` | 1/{s.Part} | {MemoryDefaults.SmallestBytes / s.Part >> 20} MiB |"))}}
 
+            With a [bucket](tiering.md), the offsets get 1/{{MemoryDefaults.PartOfOffsetsWithTrash}}. That makes room for the trash of tiered topics.
+
             The broker closes a connection that sends a request larger than `network.socket_request_max_bytes`, and logs why. So keep a producer's `max.request.size` below it.
             kafkajs has no such setting: keep each `send()` smaller.
 

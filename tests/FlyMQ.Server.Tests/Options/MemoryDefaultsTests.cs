@@ -37,6 +37,21 @@ public sealed class MemoryDefaultsTests
         Assert.Empty(loaded.Warnings);
     }
 
+    [Theory]
+    [InlineData(512)]
+    [InlineData(1024)]
+    [InlineData(4096)]
+    [InlineData(16_384)]
+    public void The_trash_of_tiered_topics_counts_and_fits_too(int mebibytes)
+    {
+        Dictionary<string, string> flags = new() { ["tiering.s3.bucket"] = "records", ["tiering.s3.region"] = "r", ["tiering.s3.access_key_id"] = "id", ["tiering.s3.secret_access_key"] = "s" };
+        var loaded = OptionsLoader.Load(flags, [], null, mebibytes * Mebi);
+        var withoutTrash = loaded.Options! with { Tiering = loaded.Options.Tiering with { TrashMs = 0 } };
+
+        Assert.InRange(LastingMemory.MostBytes(loaded.Options) / Mebi, (LastingMemory.MostBytes(withoutTrash) / Mebi) + 7, mebibytes * 11 / 16);
+        Assert.Empty(loaded.Warnings);
+    }
+
     [Fact]
     public void Limits_of_the_operator_that_do_not_fit_together_are_a_warning()
     {
