@@ -97,6 +97,9 @@ public sealed record ClusterImage
 
     public PartitionImage? PartitionOrNull(TopicIdPartition partition) => TopicOrNull(partition.TopicId)?.PartitionOrNull(partition.Partition);
 
+    /// <summary>The topics whose pointers count.</summary>
+    internal IEnumerable<TopicImage> TopicsWithTrash => TopicsById.Values.Concat(Tiers?.Trash.Topics.Select(entry => entry.Topic) ?? []);
+
     /// <summary>The pointer of a partition whose topic exists, or is in the trash.</summary>
     internal TierPointer? PointerOrNull(TopicIdPartition partition) =>
         (TopicOrNull(partition.TopicId) ?? Tiers?.Trash.Find(partition.TopicId)?.Topic)?.PointerOrNull(partition.Partition);

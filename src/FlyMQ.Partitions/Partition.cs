@@ -742,7 +742,7 @@ public sealed partial class Partition : ILogListener
     /// <summary>Under the lock.</summary>
     private AppendOutcome AppendJudged(in AppendVerdict verdict, in AppendOptions options, long appendTimeMs, long nowMs)
     {
-        if (!_view.IsLeader || _producers.States is not { } producers)
+        if (!_view.IsLeader || _producers.States is not { } producers || _view.Tier?.Bounds.Holds(_view.LeaderEpoch) == true)
         {
             return NotLeader();
         }

@@ -70,6 +70,7 @@ internal sealed class TieredLog : IRemoteLog
             _bounds = new TierBounds(start, pointer.End, pointer.Manifest?.EndEpoch ?? LeaderEpoch.None)
             {
                 ResetEpoch = pointer.ResetEpoch,
+                HeldAt = pointer.HeldAt,
                 CleanedBelow = pointer.CleanedBelow,
             };
             _retention = _retention with

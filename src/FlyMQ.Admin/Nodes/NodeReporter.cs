@@ -51,12 +51,15 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Node,
                 Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)
             ),
-            ReportKind.Adoption => new(Node, Survey: await SurveyAsync(request.Catalog!)),
+            ReportKind.Adoption => new(Node, Survey: await SurveyAsync(request.Catalog!, aborted)),
             _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
         };
 
-    private async Task<SurveyReport> SurveyAsync(string key)
+    private async Task<SurveyReport> SurveyAsync(string key, CancellationToken aborted)
     {
+        // The partitions have to know of a hold that was committed just before.
+        await backend.Parts.Metadata.ReadBarrierAsync(aborted);
+        await backend.Local.WaitForAsync(backend.Parts.Metadata.Image.Version, aborted);
         try
         {
             return backend.Broker.Tiering is not { Tiers: var tiers } ? new([])

@@ -5,6 +5,7 @@ using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Security.Audit;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Adopting;
@@ -20,7 +21,7 @@ internal static class Adoption
         MaxNamed = 5;
 
     /// <summary>A leader reads a few blocks of the bucket for each partition.</summary>
-    private static readonly TimeSpan SurveyWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SurveyWait = TimeSpan.FromMilliseconds(HoldPartitions.LongestMs);
 
     internal static async Task<AdoptionResult> AdoptAsync(AdminCall call, AdoptStranger body)
     {
@@ -31,7 +32,54 @@ internal static class Adoption
 
         var catalog = await FindAsync(call);
         var plan = await PlanAsync(call, catalog);
-        var result = new AdoptionResult(
+        if (call.DryRun)
+        {
+            return ResultOf(call, catalog, plan);
+        }
+
+        RequireAgreed(body, catalog, plan);
+        if (plan.ToHold(Guid.NewGuid()) is not { } hold)
+        {
+            return await CommitAsync(call, catalog, plan);
+        }
+
+        // Records that came after the last comparison would be lost without a name.
+        try
+        {
+            var held = await call.Parts.Metadata.ProposeAsync(hold, call.Aborted);
+            ApiException.ThrowIf(held.Error, "The change", held.Message);
+            plan = await PlanAsync(call, catalog);
+            RequireAgreed(body, catalog, plan);
+            return await CommitAsync(call, catalog, plan);
+        }
+        catch
+        {
+            // If this fails too, the controller ends the hold later.
+            await call.Parts.Metadata.ProposeAsync(new HoldPartitions(Guid.NewGuid(), []), CancellationToken.None);
+            throw;
+        }
+    }
+
+    private static void RequireAgreed(AdoptStranger body, StrangersCatalog catalog, AdoptionPlan plan)
+    {
+        if (body.Plan != DigestOf(catalog, plan))
+        {
+            throw Refusal(
+                Status409Conflict,
+                "The plan has changed, so nothing was adopted. Stop the other cluster, and the producers of the partitions that are reset."
+            );
+        }
+    }
+
+    private static async Task<AdoptionResult> CommitAsync(AdminCall call, StrangersCatalog catalog, AdoptionPlan plan)
+    {
+        var result = ResultOf(call, catalog, plan);
+        await TieringRoutes.CommitAsync(call, plan.ToCommand(Guid.NewGuid()), EventOf(call, result));
+        return result;
+    }
+
+    private static AdoptionResult ResultOf(AdminCall call, StrangersCatalog catalog, AdoptionPlan plan) =>
+        new(
             call.DryRun,
             DigestOf(catalog, plan),
             catalog.Key,
@@ -52,17 +100,6 @@ internal static class Adoption
             )),
             [.. plan.Trash.Select(entry => TieringRoutes.InfoOf(call, entry))]
         );
-        if (!call.DryRun && body.Plan != result.Plan)
-        {
-            throw Refusal(
-                Status409Conflict,
-                "The plan has changed, so nothing was adopted. Stop the other cluster, and the producers of the partitions that are reset."
-            );
-        }
-
-        await TieringRoutes.CommitAsync(call, plan.ToCommand(Guid.NewGuid()), EventOf(call, result));
-        return result;
-    }
 
     private static async Task<StrangersCatalog> FindAsync(AdminCall call)
     {

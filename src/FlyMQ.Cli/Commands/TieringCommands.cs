@@ -154,7 +154,7 @@ internal static class TieringCommands
             report
                 .Line()
                 .Line(
-                    "A partition that is reset goes on at its tiered end. Stop its producers first, or their last records are lost.",
+                    "A partition that is reset goes on at its tiered end. Stop its producers first, because each new record changes the plan.",
                     Tone.Warning
                 );
         }

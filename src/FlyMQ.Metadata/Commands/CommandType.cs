@@ -36,6 +36,7 @@ internal enum CommandType
     FenceUploads = 63,
     RestoreTopic = 64,
     ForgetSources = 65,
+    HoldPartitions = 67,
     EmptyTrash = 68,
     AdoptCatalog = 69,
     CreateMirror = 70,

@@ -8,6 +8,7 @@ namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>The pointer that a partition has after an adoption.</summary>
 /// <param name="LeaderEpoch">The epoch in which its logs were compared with the bucket.</param>
+/// <param name="Pointer">It names the hold under which that was done. A reset needs that hold to last.</param>
 /// <param name="ResetEpoch">The epoch in which all replicas begin again at the tiered end. None if they keep their logs.</param>
 internal sealed record AdoptedPointer(
     TopicIdPartition Id,
@@ -96,6 +97,7 @@ internal sealed record AdoptCatalog(
 
         // Objects, catalogs and the fence are ordered by versions, so both histories have to lie in the past.
         edit.SkipToVersion(Math.Max(edit.Image.Version, Catalog.Version) + VersionGap);
+        RecoverCluster.SkipLostIds(edit);
         var byTopic = Pointers.ToLookup(adopted => adopted.Id.TopicId);
         foreach (var topic in edit.Image.TopicsById.Values.Where(topic => !topic.Pointers.IsEmpty))
         {
@@ -110,6 +112,7 @@ internal sealed record AdoptCatalog(
                 Catalog = Catalog,
                 Reserved = [.. tiers.Reserved, .. former, .. Others],
                 Stranger = null,
+                HeldAt = 0,
                 Trash = trash,
             }
         );
@@ -125,6 +128,9 @@ internal sealed record AdoptCatalog(
             pointers[index] = pointer with { ResetEpoch = resets ? resetEpoch : pointers[index].ResetEpoch };
             if (resets)
             {
+                // Both clusters have given out the same producer ids, and a new batch would pass for a duplicate.
+                pointers[index] = pointers[index] with { Since = version };
+
                 // The followers are emptied too, and an empty replica must not be in sync.
                 var state = partitions[index];
                 partitions[index] = state with
@@ -142,7 +148,10 @@ internal sealed record AdoptCatalog(
         // Replicas then keep their files until the next catalog.
         return topic with
         {
-            Pointers = [.. pointers.Select(pointer => pointer with { AdoptedAt = version, Revision = version })],
+            Pointers =
+            [
+                .. pointers.Select(pointer => pointer with { AdoptedAt = version, Revision = version, HeldAt = 0 }),
+            ],
             Partitions = partitions.MoveToImmutable(),
         };
     }
@@ -152,7 +161,8 @@ internal sealed record AdoptCatalog(
         && tiers.IsStranger(Catalog)
         && Trash.All(entry => image.TopicOrNull(entry.Topic.Id) is null)
         && Pointers.All(adopted =>
-            image.TopicOrNull(adopted.Id.TopicId)?.PointerOrNull(adopted.Id.Partition) is not null
+            image.TopicOrNull(adopted.Id.TopicId)?.PointerOrNull(adopted.Id.Partition) is { } own
+            && (adopted.ResetEpoch == LeaderEpoch.None || (own.HeldAt != 0 && own.HeldAt == adopted.Pointer.HeldAt))
             && image.PartitionOrNull(adopted.Id)!.LeaderEpoch == adopted.LeaderEpoch
         );
 }

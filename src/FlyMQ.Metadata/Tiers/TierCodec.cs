@@ -46,10 +46,15 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
-        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0)
+        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0)
         {
             writer.List(pointer.Sources, Write);
             writer.Int(pointer.AdoptedAt);
+        }
+
+        if (pointer.HeldAt != 0)
+        {
+            writer.Int(pointer.HeldAt);
         }
     }
 
@@ -62,6 +67,7 @@ internal static class TierCodec
             ResetEpoch = new(reader.Int32()),
             Sources = reader.AtEnd ? [] : reader.List(ReadSource),
             AdoptedAt = reader.Int(),
+            HeldAt = reader.Int(),
         };
 
     public static void Write(MetadataWriter writer, TierSource source)
@@ -89,6 +95,10 @@ internal static class TierCodec
         Write(writer, tiers.Stranger ?? default);
         writer.List([.. tiers.Trash.Topics], Write);
         writer.Int(tiers.CatalogAtMs);
+        if (tiers.HeldAt != 0)
+        {
+            writer.Int(tiers.HeldAt);
+        }
     }
 
     public static TierImage ReadImage(ref MetadataReader reader) =>
@@ -100,6 +110,7 @@ internal static class TierCodec
             Stranger = ReadIdOrNull(ref reader),
             Trash = reader.List(ReadTrashed).Aggregate(TopicTrash.Empty, static (trash, entry) => trash.With(entry)),
             CatalogAtMs = reader.Int(),
+            HeldAt = reader.Int(),
         };
 
     private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>

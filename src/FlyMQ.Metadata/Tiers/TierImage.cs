@@ -20,6 +20,9 @@ internal sealed record TierImage
     /// <summary>A catalog that another cluster with this id has written. It stops uploads, retention and sweeps.</summary>
     public ObjectId? Stranger { get; init; }
 
+    /// <summary>The image version of the <see cref="HoldPartitions"/> that is in force; else 0.</summary>
+    public long HeldAt { get; init; }
+
     public TopicTrash Trash { get; init; } = TopicTrash.Empty;
 
     public bool IsStranger(ObjectId catalog) =>

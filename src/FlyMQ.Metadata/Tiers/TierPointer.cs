@@ -21,7 +21,7 @@ internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEp
 }
 
 /// <summary>What the bucket has of one partition: all records from <see cref="Start"/> to <see cref="End"/>.</summary>
-/// <param name="Since">The image version at which tiering was switched on for the partition.</param>
+/// <param name="Since">The image version at which tiering was switched on for the partition, or it was restored or reset.</param>
 /// <param name="Revision">The image version that has set the manifest, or else <paramref name="Since"/>.</param>
 internal sealed record TierPointer(long Since, long Revision)
 {
@@ -40,6 +40,9 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
     public LeaderEpoch ResetEpoch { get; init; }
 
+    /// <summary>The image version of the <see cref="HoldPartitions"/> for which it takes no records; else 0.</summary>
+    public long HeldAt { get; init; }
+
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
 
@@ -54,7 +57,7 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>Where to look for an object that the partition's own folder lacks, in this order. Empty unless a restore is still copying.</summary>
     public ImmutableArray<TierSource> Sources { get; init; } = [];
 
-    /// <summary>The manifest is from before a restore. Its producers have gone on since, or were another cluster's.</summary>
+    /// <summary>The manifest is from before a restore or a reset. Its producers have gone on since, or were another cluster's.</summary>
     public bool HasInheritedManifest => Manifest?.Id.Version < Since;
 
     /// <summary>The offset at which the next upload begins.</summary>
@@ -71,6 +74,7 @@ internal sealed record TierPointer(long Since, long Revision)
             Since = version,
             Revision = version,
             ResetEpoch = default,
+            HeldAt = 0,
             Sources = HasRecords
                 ?
                 [

@@ -15,6 +15,9 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// <summary>The bucket is compacted below it. Its tombstones there may go, so no local record there is served.</summary>
     public Offset CleanedBelow { get; init; }
 
+    /// <summary>Not 0 while an adoption counts the records that it gives up. It names that hold.</summary>
+    public long HeldAt { get; init; }
+
     public bool HasRecords => Start < End;
 
     /// <summary>Every leader's log reaches this far, and the next upload begins here.</summary>
@@ -25,6 +28,9 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// the partition was not tiered, or were given up as lost. Older ones then go too, so that there is no gap.
     /// </summary>
     public Offset StartWith(Offset localStart) => localStart > End ? Offset.Max(localStart, Start) : Start;
+
+    /// <summary>Whether an adoption is about to empty the log of a leader in an epoch, which must then take no records.</summary>
+    public bool Holds(LeaderEpoch epoch) => HeldAt != 0 || epoch < ResetEpoch;
 
     /// <summary>Whether a log is from before an adoption that has reset the partition. It neither leads nor follows.</summary>
     public bool GivesUp(IPartitionLog log) =>

@@ -83,6 +83,12 @@ internal sealed class AdoptionPlan
     public static bool Takes([NotNullWhen(true)] TierPointer? theirs, Offset localStart) =>
         theirs is { HasRecords: true } && localStart <= theirs.End;
 
+    /// <summary>Has to come before the findings of a plan that is carried out. Null if no partition is reset.</summary>
+    public HoldPartitions? ToHold(Guid id) =>
+        _pointers.FindAll(adopted => adopted.ResetEpoch != LeaderEpoch.None) is [_, ..] reset
+            ? new(id, [.. reset.Select(adopted => adopted.Id)])
+            : null;
+
     public AdoptCatalog ToCommand(Guid id) => new(id, _catalog.Id, _catalog.Others, [.. _pointers], [.. _trash]);
 
     private static IEnumerable<TopicImage> ByName(IEnumerable<TopicImage> topics) =>
@@ -138,6 +144,7 @@ internal sealed class AdoptionPlan
                 != (own.Start, own.Manifest, own.Sources.Length)
         )
         {
+            pointer = pointer with { HeldAt = leader.HeldAt };
             _pointers.Add(new AdoptedPointer(id, epoch, pointer, resets ? EpochAfter(id, epoch) : LeaderEpoch.None));
             Partitions.Add(new AdoptedPartition(topic.Name, index, pointer.Start, pointer.End, resets));
         }

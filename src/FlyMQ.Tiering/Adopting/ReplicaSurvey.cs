@@ -11,6 +11,7 @@ namespace FlyMQ.Tiering.Adopting;
 /// <param name="LeaderEpoch">The epoch in which the replica is elected, whether it can lead or not. −1 for a follower, which compares nothing.</param>
 /// <param name="DiffersFrom">The first offset at which the stranger has another record. Null if there is none.</param>
 /// <param name="LacksObjects">The stranger has swept objects that the cluster's own pointer names.</param>
+/// <param name="HeldAt">The hold since which the log has taken no records; 0 without one.</param>
 internal sealed record ReplicaFinding(
     Guid TopicId,
     int Partition,
@@ -18,7 +19,8 @@ internal sealed record ReplicaFinding(
     long Start,
     long End,
     long? DiffersFrom = null,
-    bool LacksObjects = false
+    bool LacksObjects = false,
+    long HeldAt = 0
 );
 
 /// <summary>
@@ -55,6 +57,8 @@ internal sealed class ReplicaSurvey
     private async Task<ReplicaFinding> RunAsync(ClusterImage catalog)
     {
         var (own, theirs, log) = (_log.Pointer, catalog.PointerOrNull(Id), _log.Partition.Log);
+        // Before the end, because no append follows a view with a hold.
+        var heldAt = _log.Partition.View.Tier?.Bounds.HeldAt ?? 0;
         var (start, end) = (log.StartOffset, log.EndOffset);
         var finding = new ReplicaFinding(Id.TopicId, Id.Partition, LeaderEpoch: -1, start.Value, end.Value);
         if (_tiers.Parts.Image().PartitionOrNull(Id) is not { } state || state.Leader != _tiers.Parts.NodeId)
@@ -62,7 +66,7 @@ internal sealed class ReplicaSurvey
             return finding;
         }
 
-        finding = finding with { LeaderEpoch = state.LeaderEpoch.Value };
+        finding = finding with { LeaderEpoch = state.LeaderEpoch.Value, HeldAt = heldAt };
         if (!AdoptionPlan.Takes(theirs, start))
         {
             return finding with { LacksObjects = !await HasObjectsAsync(own).ConfigureAwait(false) };

@@ -91,8 +91,9 @@ public sealed class AdoptionScenarios : Scenario
         Until(() => Cluster.Nodes.All(node => node.Process.Local.Open[0]?.Log.StartOffset == Ledger.End));
         var tiered = _writes[^1];
         GoOn();
-        // The replicas know the original's producers from its manifest.
-        Assert.Equal(EndOf(tiered), EndOf(Commit(Leader, tiered.Batch)));
+        // The backup gives that producer's id to another, whose first batch must not pass for a duplicate.
+        Assert.DoesNotContain(Of(Leader).Producers(), known => known.ProducerId == tiered.Batch.ProducerId);
+        Assert.Contains(Of(Leader).Producers(), known => known.ProducerId == _writes[^1].Batch.ProducerId);
         Finish(_writes);
     }
 
@@ -117,6 +118,42 @@ public sealed class AdoptionScenarios : Scenario
             ownBatches == 0 ? [] : [(backupEnd, backupEnd + ownBatches)],
             plan.Losses.Select(loss => (loss.Start, loss.End))
         );
+    }
+
+    [Fact]
+    public void No_record_is_acknowledged_between_the_last_comparison_and_the_reset()
+    {
+        BeginTiered();
+        var (backup, backupEnd) = (BackUp(), Ledger.End);
+        Tier(5);
+        Restore(backup);
+        var unheld = Plan();
+        Write(Leader);
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, Quorum.Commit(unheld.ToCommand(World.NewId())).Error);
+
+        var released = PlanUnder(unheld.ToHold(World.NewId())!);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, AnswerTo(Send(Leader, NewBatch(acks: 1))));
+        Quorum.Commit(new HoldPartitions(World.NewId(), []));
+        Until(() => Of(Leader).View.Tier!.Bounds.HeldAt == 0);
+        Write(Leader);
+        var plan = PlanUnder(unheld.ToHold(World.NewId())!);
+
+        Assert.Equal(ErrorCode.InvalidUpdateVersion, Quorum.Commit(released.ToCommand(World.NewId())).Error);
+        Assert.Equal([(backupEnd, backupEnd + 2)], plan.Losses.Select(loss => (loss.Start, loss.End)));
+        Assert.True(Quorum.Commit(plan.ToCommand(World.NewId())).IsOk);
+        GoOn();
+    }
+
+    [Fact]
+    [Trait("long", "tiering")]
+    public void The_controller_ends_the_hold_of_an_adoption_that_was_abandoned()
+    {
+        BeginTiered();
+        Quorum.Commit(new HoldPartitions(World.NewId(), [SimulatedCluster.IdOf(0)]));
+
+        Assert.False(World.RunUntil(() => Pointer.HeldAt == 0, HoldPartitions.LongestMs - 1000));
+        Until(() => Pointer.HeldAt == 0 && Of(Leader).View.Tier!.Bounds.HeldAt == 0);
+        Tier(3);
     }
 
     [Fact]
@@ -230,7 +267,7 @@ public sealed class AdoptionScenarios : Scenario
         Tier(5);
         Restore(backup);
         Assert.Equal(["orders-0"], Plan(without: Leader).Unknown);
-        var (stale, former) = (Plan(), Leader);
+        var (stale, former) = (PlanUnder(Plan().ToHold(World.NewId())!), Leader);
         former.Kill();
         Until(() => State.HasLeader && Leader != former);
         former.Start();
@@ -331,8 +368,16 @@ public sealed class AdoptionScenarios : Scenario
         return running!.GetAwaiter().GetResult();
     }
 
+    private AdoptionPlan PlanUnder(HoldPartitions hold)
+    {
+        Quorum.Commit(hold);
+        Until(() => Leader.Process.Local.Version >= Pointer.HeldAt);
+        return Plan();
+    }
+
     private void Adopt(AdoptionPlan plan)
     {
+        plan = plan.ToHold(World.NewId()) is { } hold ? PlanUnder(hold) : plan;
         Assert.Empty(plan.Unknown);
         Assert.True(Quorum.Commit(plan.ToCommand(World.NewId())).IsOk);
     }

@@ -69,6 +69,7 @@ public sealed class EncodingTests
             Foreign = new TopicImage(A, "orders", IsInternal: false, [], Some.Configs()) { Pointers = [new(1, 2) { Sources = [new("", B)] }] }, ForeignVersion = 300,
         },
         new ForgetSources(A, [new(B, 1)]),
+        new HoldPartitions(A, [new(B, 1)]),
         new EmptyTrash(A, [B]),
         new AdoptCatalog(A, new(6, B), [new(6, A)], [new(new(B, 1), new(2), new(3, 4) { Start = new(5) }, new(7))], [new(new(A, "t", false, [], Some.Configs()), 8)]),
     ];
@@ -118,6 +119,7 @@ public sealed class EncodingTests
         ["FenceUploads"] = "01130000003f0100112233445566778899aabbccddeeff0000000000",
         ["RestoreTopic"] = "0113000000400100112233445566778899aabbccddeeff007f0000001d000000ffeeddccbbaa99887766554433221100046e657700010200000001020015000000056f6c642f00112233445566778899aabbccddeeffd8043f00000000112233445566778899aabbccddeeff076f72646572730000000120000000020400000000000000011100000001ffeeddccbbaa9988776655443322110000",
         ["ForgetSources"] = "0113000000410100112233445566778899aabbccddeeff00160000000111000000ffeeddccbbaa9988776655443322110002",
+        ["HoldPartitions"] = "0113000000430100112233445566778899aabbccddeeff00160000000111000000ffeeddccbbaa9988776655443322110002",
         ["EmptyTrash"] = "0113000000440100112233445566778899aabbccddeeff00150000000110000000ffeeddccbbaa99887766554433221100",
         ["AdoptCatalog"] = "0113000000450100112233445566778899aabbccddeeff006b0000000cffeeddccbbaa9988776655443322110001110000000c00112233445566778899aabbccddeeff0120000000ffeeddccbbaa9988776655443322110002040900000006080a0000000000000e011a0000001500000000112233445566778899aabbccddeeff027400000010",
     };

@@ -89,7 +89,7 @@ internal static class AdminSamples
     private static readonly NodeReport OfTiering = new(
         2,
         Topics: [new TopicReport("orders", 300, [new(1, 10, 30, 4000, 20, new TierReport(15, 500, 600))])],
-        Survey: new SurveyReport([new(Guid.AllBitsSet, 1, 2, 10, 30, 20, LacksObjects: true)], "why")
+        Survey: new SurveyReport([new(Guid.AllBitsSet, 1, 2, 10, 30, 20, LacksObjects: true, HeldAt: 40)], "why")
     );
 
     private static readonly NodeReport OfGroup = new(
