@@ -89,6 +89,13 @@ internal sealed class Bucket(
     /// <summary>Fails unless the bucket has a catalog.</summary>
     public Task FindAsync(ObjectId catalog) => GetAsync(keys.Of(catalog), 0, 1);
 
+    /// <summary>Fails unless the partition's own folder has a manifest.</summary>
+    public Task FindAsync(TopicIdPartition partition, ManifestLink link) =>
+        GetAsync(keys.Of(partition, link.End, link.Id, ObjectKind.Manifest), 0, 1);
+
+    /// <summary>Fails in an outage. That tells one from the failure of a single object, which must not hold up the others.</summary>
+    public Task ProbeAsync() => ListAsync(keys.Catalogs, after: null);
+
     public Task<Manifest> GetManifestAsync(TopicIdPartition partition, ManifestLink link) =>
         GetFramedAsync(partition, link.End, link.Id, ObjectKind.Manifest, link.Bytes, Manifest.Read);
 

@@ -13,8 +13,11 @@ namespace FlyMQ.Tiering;
 /// </summary>
 internal sealed class NodeTiers(TierParts parts)
 {
+    private const int Attempts = 6;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicIdPartition, TieredLog> _logs = [];
+    private volatile bool _hasFoundBucket;
 
     public TierParts Parts => parts;
 
@@ -28,6 +31,29 @@ internal sealed class NodeTiers(TierParts parts)
         parts.Image().Tiers?.Stranger is not null ? "Another cluster with this id has written a catalog to the bucket."
         : parts.Store is null && Logs().Length > 0 ? "This node has tiered partitions, and its settings name no bucket."
         : null;
+
+    /// <summary>The bucket for work in the background. It repeats a call without an answer, and reports each failure.</summary>
+    public Bucket BucketFor(TierWork work, Partition? partition = null)
+    {
+        return new Bucket(parts.Store is null ? null : Patient, Bucket.Keys, parts.Image, parts.Stopping);
+
+        IObjectStore Patient() => new PatientStore(parts.Store(), Attempts, (failure, attempt) =>
+            {
+                parts.Events.Failed(work, failure, partition);
+                return parts.PauseAsync((parts.Options.RetryMs << attempt) / 16);
+            });
+    }
+
+    /// <summary>Comes before any write. A node whose settings name another bucket would write what no other node finds.</summary>
+    /// <exception cref="ObjectStoreException">This node's bucket lacks the announced catalog.</exception>
+    public async Task FindBucketAsync()
+    {
+        if (!_hasFoundBucket)
+        {
+            await Bucket.FindAsync(parts.Image().Tiers!.Catalog!.Value).ConfigureAwait(false);
+            _hasFoundBucket = true;
+        }
+    }
 
     public TieredLog[] Logs()
     {

@@ -38,6 +38,9 @@ internal sealed record TierParts
     /// <summary>Replaces a partition's log by an empty one, unless that leader epoch is over.</summary>
     public required Action<Partition, LeaderEpoch> Discard { get; init; }
 
+    /// <summary>Waits for so many milliseconds, or until <see cref="Stopping"/> is cancelled.</summary>
+    public required Func<int, Task> PauseAsync { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required Func<Guid> NewId { get; init; }

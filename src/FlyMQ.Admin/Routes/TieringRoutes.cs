@@ -76,7 +76,7 @@ internal static class TieringRoutes
             tiers?.Stranger is { } stranger
                 ? call.Cluster.Backend.Broker.Tiering?.Tiers.Bucket.Keys.Of(stranger)
                 : null,
-            call.Image.Topics.Values.Sum(topic => topic.Pointers.Count(pointer => !pointer.Sources.IsEmpty)),
+            call.Image.TopicsWithTrash.Sum(topic => topic.Pointers.Count(pointer => !pointer.Sources.IsEmpty)),
             [
                 .. reports
                     .SelectMany(report => report.Status!.Problems)

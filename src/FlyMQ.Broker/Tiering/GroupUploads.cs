@@ -24,6 +24,8 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
     {
         if (_parts.Image().Tiers is not { Catalog: not null, Stranger: null })
         {
+            // The stranger's objects may be the newest, and they stay so unless all shards are saved again.
+            _saved.Clear();
             return;
         }
 
@@ -98,7 +100,8 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
             _saved.Remove(index);
             var id = new GroupsId(index, new ObjectId(version.Value, _parts.NewId()), end);
             var bytes = ObjectFrame.Encode(ObjectKind.Groups, id.Id, read, SavedGroup.WriteAll);
-            await tiers.Bucket.PutAsync(tiers.Bucket.Keys.Of(id), bytes).ConfigureAwait(false);
+            await tiers.FindBucketAsync().ConfigureAwait(false);
+            await tiers.BucketFor(TierWork.Groups).PutAsync(tiers.Bucket.Keys.Of(id), bytes).ConfigureAwait(false);
         }
 
         _saved[index] = new Saved(shard.Epoch, end, hash);

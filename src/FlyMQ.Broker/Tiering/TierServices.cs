@@ -45,6 +45,7 @@ internal sealed class TierServices : IAsyncDisposable
                 ProposeAsync = ProposeAsync,
                 OnDiskAsync = OnOwnThreadAsync,
                 Discard = local.Discard,
+                PauseAsync = ms => Task.Delay(TimeSpan.FromMilliseconds(ms), settings.Time, _loops.Ending),
                 Time = settings.Time,
                 NewId = Guid.NewGuid,
                 Events = new TieringEvents(settings.Logger, settings.Time),
@@ -60,7 +61,7 @@ internal sealed class TierServices : IAsyncDisposable
             );
             var copier = new SourceCopier(Tiers, () => metadata.LeaderId == settings.NodeId);
             var uploads = new GroupUploads(Tiers, groups, partitions);
-            _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync));
+            _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync, copier.EndAsync));
             _loops.Start("The upload of groups' offsets", _ => RepeatAsync(uploads.RunOnceAsync));
         }
     }

@@ -104,16 +104,29 @@ internal sealed record ForgetSources(Guid Id, ImmutableArray<TopicIdPartition> P
         {
             if (edit.Image.TopicOrNull(indexes.Key) is { } topic)
             {
-                var pointers = topic.Pointers.ToBuilder();
-                foreach (var index in indexes.Where(index => topic.PointerOrNull(index) is not null))
-                {
-                    pointers[index] = pointers[index] with { Sources = [] };
-                }
-
-                edit.Put(topic with { Pointers = pointers.MoveToImmutable() });
+                edit.Put(Changed(topic, indexes));
+            }
+            else if (edit.Image.Tiers is { } tiers && tiers.Trash.Find(indexes.Key) is { } deleted)
+            {
+                var entry = deleted with { Topic = Changed(deleted.Topic, indexes) };
+                edit.SetTiers(tiers with { Trash = tiers.Trash.With(entry) });
             }
         }
 
         return CommandResult.Ok;
+    }
+
+    private static TopicImage Changed(TopicImage topic, IEnumerable<int> indexes)
+    {
+        var pointers = topic.Pointers.ToBuilder();
+        foreach (var index in indexes.Where(index => topic.PointerOrNull(index) is not null))
+        {
+            pointers[index] = pointers[index] with { Sources = [] };
+        }
+
+        return topic with
+        {
+            Pointers = pointers.MoveToImmutable(),
+        };
     }
 }

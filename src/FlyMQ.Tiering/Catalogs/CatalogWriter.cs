@@ -3,6 +3,7 @@ using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
+using FlyMQ.Records;
 using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Tiering.Catalogs;
@@ -23,6 +24,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
     private long _nextMs = long.MinValue;
     private long? _nextSweepMs;
     private bool _hasFenced;
+    private (long At, long SeenMs) _hold;
     private Task _sweep = Task.CompletedTask;
 
     private Bucket Bucket => tiers.Bucket;
@@ -35,6 +37,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             return;
         }
 
+        await ReleaseAsync(image.Tiers, nowMs).ConfigureAwait(false);
         await ExpireAsync(image.Tiers).ConfigureAwait(false);
         // Nodes may restart more often than sweeps are due.
         _nextSweepMs ??= nowMs + Math.Min(options.SweepIntervalMs, FirstSweepMs);
@@ -80,6 +83,16 @@ internal sealed class CatalogWriter(NodeTiers tiers)
     /// <inheritdoc cref="Uploading.TierUpkeep.EndAsync"/>
     public Task EndAsync() => _sweep;
 
+    // The node that was adopting may have died.
+    private async Task ReleaseAsync(TierImage image, long nowMs)
+    {
+        _hold = _hold.At == image.HeldAt ? _hold : (image.HeldAt, nowMs);
+        if (image.HeldAt != 0 && nowMs - _hold.SeenMs >= HoldPartitions.LongestMs)
+        {
+            await TryCommitAsync(new HoldPartitions(_parts.NewId(), [])).ConfigureAwait(false);
+        }
+    }
+
     // The clock only says when an entry goes. The quorum orders that and a restore, and a sweep follows a later catalog.
     private async Task ExpireAsync(TierImage image)
     {
@@ -104,7 +117,13 @@ internal sealed class CatalogWriter(NodeTiers tiers)
     /// <returns>The image in the catalog; null unless that was announced.</returns>
     private async Task<ClusterImage?> TryWriteAsync(bool sweeps)
     {
-        var unknown = UnknownAmong(await ListAsync().ConfigureAwait(false));
+        var before = await ListAsync().ConfigureAwait(false);
+        if (before.Count == 0)
+        {
+            await RequireOwnBucketAsync().ConfigureAwait(false);
+        }
+
+        var unknown = UnknownAmong(before);
         if (sweeps && !_hasFenced && unknown.IsEmpty)
         {
             _hasFenced = await TryCommitAsync(new FenceUploads(_parts.NewId())).ConfigureAwait(false);
@@ -137,6 +156,35 @@ internal sealed class CatalogWriter(NodeTiers tiers)
         await TryCommitAsync(new AnnounceCatalog(_parts.NewId(), id, UnknownAmong(listed)) { AtMs = atMs })
             .ConfigureAwait(false);
         return _parts.Image().Tiers!.Catalog == id ? image : null;
+    }
+
+    // A catalog in another bucket would draw this node's uploads there. But somebody may have deleted only the catalogs.
+    private async Task RequireOwnBucketAsync()
+    {
+        var written =
+            from topic in _parts.Image().TopicsWithTrash
+            from each in topic.Pointers.Index()
+            where each.Item is { HasRecords: true } and ({ HasInheritedManifest: false } or { Sources.IsEmpty: true })
+            select (Partition: new TopicIdPartition(topic.Id, each.Index), Link: each.Item.Manifest!);
+        if (!written.Any())
+        {
+            return;
+        }
+
+        try
+        {
+            var (partition, link) = written.MaxBy(each => each.Link.Id.Version);
+            await Bucket.FindAsync(partition, link).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException e) when (e.Fault == ObjectFault.Missing)
+        {
+            throw new ObjectStoreException(
+                ObjectFault.Refused,
+                $"{Bucket.Keys.Root} has neither the cluster's last catalog nor its last upload. Check this node's "
+                    + $"tiering.s3.bucket and tiering.s3.prefix. If the objects are lost, delete their records. {e.Message}",
+                e
+            );
+        }
     }
 
     private async Task<bool> TryCommitAsync(MetadataCommand command) =>

@@ -21,7 +21,7 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
     // Restored partitions of this cluster read these, and have yet to copy them.
     private readonly HashSet<TopicIdPartition> _sources =
     [
-        .. from topic in catalog.TopicsById.Values.Concat(catalog.Tiers!.Trash.Topics.Select(entry => entry.Topic))
+        .. from topic in catalog.TopicsWithTrash
         from pointer in topic.Pointers.Index()
         from source in pointer.Item.Sources
         where source.Root == TierSource.Here
@@ -31,10 +31,11 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
     private (TopicIdPartition Partition, HashSet<ObjectId>? Needed)? _current;
     private long _objects;
     private long _bytes;
+    private bool _hasLeftSome;
 
-    private Bucket Bucket { get; } = tiers.Bucket.With(catalog);
+    private Bucket Bucket { get; } = tiers.BucketFor(TierWork.Sweep).With(catalog);
 
-    /// <summary>After a failure the next sweep does the rest.</summary>
+    /// <summary>It goes past an object that fails. After an outage the next sweep does the rest.</summary>
     public async Task RunAsync()
     {
         try
@@ -44,6 +45,11 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
                     new(Bucket.Keys.CatalogOrNull(key)?.Version < catalog.Version)
                 )
                 .ConfigureAwait(false);
+            if (_hasLeftSome)
+            {
+                return;
+            }
+
             await DeleteAsync(Bucket.Keys.Topics, IsDeadAsync).ConfigureAwait(false);
             var newest = await Bucket.NewestGroupsAsync().ConfigureAwait(false);
             await DeleteAsync(Bucket.Keys.Groups, key => new(IsReplaced(key, newest))).ConfigureAwait(false);
@@ -71,8 +77,20 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
 
             foreach (var piece in dead.Chunk(DeletionsAtOnce))
             {
-                await Task.WhenAll(piece.Select(found => Bucket.DeleteAsync(found.Key))).ConfigureAwait(false);
-                (_objects, _bytes) = (_objects + piece.Length, _bytes + piece.Sum(found => found.Bytes));
+                // An adoption may bring back pointers to objects that this catalog does not need.
+                if (tiers.Parts.Image().Tiers?.Stranger is not null)
+                {
+                    throw new ObjectStoreException(ObjectFault.Refused, "Another cluster's catalog has ended it.");
+                }
+
+                var isGone = await Task.WhenAll(piece.Select(TryDeleteAsync)).ConfigureAwait(false);
+                var gone = piece.Where((_, place) => isGone[place]).ToList();
+                (_objects, _bytes) = (_objects + gone.Count, _bytes + gone.Sum(found => found.Bytes));
+                if (gone.Count < piece.Length)
+                {
+                    _hasLeftSome = true;
+                    await Bucket.ProbeAsync().ConfigureAwait(false);
+                }
             }
 
             if (!page.HasMore)
@@ -81,6 +99,20 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
             }
 
             after = page.Objects[^1].Key;
+        }
+    }
+
+    private async Task<bool> TryDeleteAsync(StoredObject dead)
+    {
+        try
+        {
+            await Bucket.DeleteAsync(dead.Key).ConfigureAwait(false);
+            return true;
+        }
+        catch (ObjectStoreException e)
+        {
+            tiers.Parts.Events.Failed(TierWork.Sweep, e);
+            return false;
         }
     }
 
@@ -109,7 +141,7 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
         return _current.Value.Needed?.Contains(id) == false;
     }
 
-    /// <returns>Null if the partition's manifest or one of its pages is missing or damaged.</returns>
+    /// <returns>Null if the partition's manifest or one of its pages cannot be read.</returns>
     private async Task<HashSet<ObjectId>?> TryFindNeededAsync(TopicIdPartition partition)
     {
         if (catalog.PointerOrNull(partition) is not { Manifest: { } link } pointer)
@@ -133,9 +165,10 @@ internal sealed class Sweep(NodeTiers tiers, ClusterImage catalog)
 
             return needed;
         }
-        catch (ObjectStoreException e) when (e.Fault is ObjectFault.Missing or ObjectFault.Damaged)
+        catch (ObjectStoreException e)
         {
             tiers.Parts.Events.Failed(TierWork.Sweep, e);
+            await Bucket.ProbeAsync().ConfigureAwait(false);
             return null;
         }
     }

@@ -16,9 +16,6 @@ namespace FlyMQ.Tiering.Cleaning;
 /// </summary>
 internal sealed class BucketPass : IDisposable
 {
-    /// <summary>A step takes no further range after this share of the time between two fences.</summary>
-    private const int StepsOfSweep = 8;
-
     private readonly NodeTiers _tiers;
     private readonly LedTier _led;
     private readonly BucketPlan _plan;
@@ -59,7 +56,7 @@ internal sealed class BucketPass : IDisposable
 
     private Partition Partition => _led.Log.Partition;
 
-    private Bucket Bucket => _tiers.Bucket;
+    private Bucket Bucket => field ??= _tiers.BucketFor(TierWork.Compaction, Partition);
 
     private int RangesOfStep => _tiers.Parts.Options.RangesOfUpload;
 
@@ -139,7 +136,7 @@ internal sealed class BucketPass : IDisposable
         var small = window.Ranges.Where(range =>
             range.End == sources.FirstOrDefault()?.Base && range.Bytes < _tiers.Parts.Options.RangeBytes / 2
         );
-        var writer = new ObjectWriter(_tiers, Partition.Id);
+        var writer = new ObjectWriter(_tiers, Bucket, Partition.Id);
         var replacing = await CleanAsync([.. small, .. sources], new RangeCleaner(rules, _keys, manifest), writer)
             .ConfigureAwait(false);
         var done = replacing is [.., var last] ? last.End : window.Ranges[^1].End;
@@ -192,11 +189,10 @@ internal sealed class BucketPass : IDisposable
     )
     {
         var merger = new RangeMerger(writer, _tiers.Parts, Partition.Log.Config);
-        var endMs = _tiers.Parts.MonotonicMs() + (_tiers.Parts.Options.SweepIntervalMs / StepsOfSweep);
         for (var (place, isLate) = (0, false); place < sources.Count && !isLate; place++)
         {
             var source = sources[place];
-            isLate = place > 0 && _tiers.Parts.MonotonicMs() > endMs;
+            isLate = place > 0 && writer.IsLate;
             // A range that stays dirty in part joins none, or their bytes would count as dirty too.
             if (source.End > UpTo || merger.IsOfOtherPeriod(source))
             {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
@@ -17,56 +18,116 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
 {
     private const int PartitionsAtOnce = 8;
     private const int CopiesAtOnce = 8;
+    private const int LeastRetriesOfPause = 16;
 
     private readonly TierParts _parts = tiers.Parts;
     private readonly Backoff _backoff = new(tiers.Parts);
 
-    private Bucket Bucket => tiers.Bucket;
+    // The round's.
+    private readonly HashSet<TopicIdPartition> _haveManifests = [];
+    private Task _worker = Task.CompletedTask;
 
+    // The worker's. A partition whose source lacks objects waits the longer, the more calls have failed.
+    private readonly Dictionary<TopicIdPartition, long> _notBeforeMs = [];
+
+    private Bucket Bucket => field ??= tiers.BucketFor(TierWork.Copy);
+
+    // A stranger's sweep would delete the copies.
+    private bool MayCopy => isController() && _parts.Image().Tiers is { Catalog: not null, Stranger: null };
+
+    /// <summary>
+    /// Copies the manifests and pages of new restores, and leaves the records to a worker. A source that still runs replaces
+    /// those with each upload, and its next sweep deletes them.
+    /// </summary>
     public async Task RunOnceAsync()
     {
-        if (!isController() || !_backoff.IsOver)
+        await (_worker.IsCompleted ? _worker : Task.CompletedTask).ConfigureAwait(false);
+        if (!MayCopy || !_backoff.IsOver)
         {
             return;
         }
 
-        var hasFailed = false;
-        foreach (var piece in Restoring(_parts.Image()).Chunk(PartitionsAtOnce).TakeWhile(_ => isController()))
+        var restoring = Restoring(_parts.Image()).ToList();
+        _haveManifests.IntersectWith(restoring);
+        if (restoring.Count == 0)
         {
-            var faults = await Task.WhenAll(piece.Select(TryCopyAsync)).ConfigureAwait(false);
-            TopicIdPartition[] copied = [.. piece.Where((_, place) => faults[place] is null)];
-            hasFailed |= copied.Length < piece.Length;
-            if (copied.Length > 0)
-            {
-                await ForgetAsync(copied).ConfigureAwait(false);
-            }
-
-            // One lost object must not hold up the other partitions, but an outage ends the round.
-            if (Array.Exists(faults, fault => fault is ObjectFault.Unreachable or ObjectFault.Refused))
-            {
-                break;
-            }
+            return;
         }
 
-        if (hasFailed)
+        try
         {
-            _backoff.NoteFailure();
+            await tiers.FindBucketAsync().ConfigureAwait(false);
+            var fresh = restoring.Where(partition => !_haveManifests.Contains(partition)).ToList();
+            foreach (var piece in fresh.Chunk(PartitionsAtOnce * CopiesAtOnce).TakeWhile(_ => MayCopy))
+            {
+                await Task.WhenAll(piece.Select(each => CopyAsync(each, withRecords: false))).ConfigureAwait(false);
+                _haveManifests.UnionWith(piece);
+            }
+
+            _worker = _worker.IsCompletedSuccessfully ? WorkAsync() : _worker;
         }
-        else
+        catch (ObjectStoreException e)
         {
-            _backoff.NoteSuccess();
+            OnOutage(e);
         }
     }
 
+    /// <inheritdoc cref="Uploading.TierUpkeep.EndAsync"/>
+    public Task EndAsync() => _worker;
+
+    // A deleted topic has to be restorable when its source is gone.
     private static IEnumerable<TopicIdPartition> Restoring(ClusterImage image) =>
-        from topic in image.TopicsById.Values
+        from topic in image.TopicsWithTrash
         where topic.IsRestoring
         from index in Enumerable.Range(0, topic.Pointers.Length)
         where !topic.Pointers[index].Sources.IsEmpty
         select new TopicIdPartition(topic.Id, index);
 
+    private void OnOutage(ObjectStoreException failure)
+    {
+        _backoff.NoteFailure();
+        _parts.Events.Failed(TierWork.Copy, failure);
+    }
+
+    private async Task WorkAsync()
+    {
+        var nowMs = _parts.MonotonicMs();
+        foreach (var (partition, _) in _notBeforeMs.Where(each => each.Value <= nowMs).ToList())
+        {
+            _notBeforeMs.Remove(partition);
+        }
+
+        try
+        {
+            var due = Restoring(_parts.Image()).Where(partition => !_notBeforeMs.ContainsKey(partition));
+            foreach (var piece in due.Chunk(PartitionsAtOnce).TakeWhile(_ => MayCopy))
+            {
+                var failures = await Task.WhenAll(piece.Select(each => CopyAsync(each, withRecords: true)))
+                    .ConfigureAwait(false);
+                foreach (var (partition, count) in piece.Zip(failures).Where(each => each.Second > 0))
+                {
+                    var pauseMs = (long)Math.Max(count, LeastRetriesOfPause) * _parts.Options.RetryMs;
+                    _notBeforeMs[partition] = _parts.MonotonicMs() + Math.Min(pauseMs, _parts.Options.SweepIntervalMs);
+                }
+
+                await ForgetAsync([.. piece.Where((_, place) => failures[place] == 0)]).ConfigureAwait(false);
+            }
+
+            _backoff.NoteSuccess();
+        }
+        catch (ObjectStoreException e)
+        {
+            OnOutage(e);
+        }
+    }
+
     private async Task ForgetAsync(TopicIdPartition[] copied)
     {
+        if (copied.Length == 0 || !MayCopy)
+        {
+            return;
+        }
+
         // After a refusal or a timeout, the next round finds the copies and proposes it again.
         await _parts.ProposeAsync(new ForgetSources(_parts.NewId(), [.. copied])).ConfigureAwait(false);
         foreach (var id in copied.Select(partition => partition.TopicId).Distinct())
@@ -78,46 +139,75 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
         }
     }
 
-    /// <returns>Null if the partition has all that it needs in its own folder.</returns>
-    private async Task<ObjectFault?> TryCopyAsync(TopicIdPartition partition)
+    /// <summary>Goes past an object that fails, because the source may delete the others too.</summary>
+    /// <returns>The number of failures. With 0 the partition has all of that in its own folder.</returns>
+    /// <exception cref="ObjectStoreException">The bucket is away.</exception>
+    private async Task<int> CopyAsync(TopicIdPartition partition, bool withRecords)
     {
         if (_parts.Image().PointerOrNull(partition) is not { HasRecords: true, Manifest: { } link } pointer)
         {
-            return null;
+            return 0;
         }
 
-        try
+        HashSet<string> own = new(StringComparer.Ordinal);
+        await Bucket.ListAllAsync(Bucket.Keys.FolderOf(partition), each => own.Add(each.Key)).ConfigureAwait(false);
+        List<(Offset Offset, ObjectId Id, ObjectKind Kind)> needed = [(link.End, link.Id, ObjectKind.Manifest)];
+        var manifest = Manifest.Empty;
+        var failures = await FailuresOfAsync(async () =>
+                manifest = await Bucket.GetManifestAsync(partition, link).ConfigureAwait(false)
+            )
+            .ConfigureAwait(false);
+        foreach (var entry in manifest.From(pointer.Start).Entries)
         {
-            HashSet<string> own = new(StringComparer.Ordinal);
-            await Bucket.ListAllAsync(Bucket.Keys.FolderOf(partition), each => own.Add(each.Key)).ConfigureAwait(false);
-            var manifest = await Bucket.GetManifestAsync(partition, link).ConfigureAwait(false);
-            List<(Offset Offset, ObjectId Id, ObjectKind Kind)> needed = [(link.End, link.Id, ObjectKind.Manifest)];
-            foreach (var entry in manifest.From(pointer.Start).Entries)
+            ImmutableArray<ManifestEntry> ranges = withRecords && !entry.IsPage ? [entry] : [];
+            needed.AddRange(entry.IsPage ? [(entry.Base, entry.Id, ObjectKind.Page)] : []);
+            if (entry.IsPage && withRecords)
             {
-                var ranges = entry.IsPage ? await Bucket.GetPageAsync(partition, entry).ConfigureAwait(false) : [entry];
-                needed.AddRange(entry.IsPage ? [(entry.Base, entry.Id, ObjectKind.Page)] : []);
-                foreach (var range in ranges.Where(range => range.End > pointer.Start))
-                {
-                    needed.Add((range.Base, range.Id, ObjectKind.Index));
-                    needed.Add((range.Base, range.Id, ObjectKind.Data));
-                }
-            }
-
-            needed.RemoveAll(each => own.Contains(Bucket.Keys.Of(partition, each.Offset, each.Id, each.Kind)));
-            foreach (var piece in needed.Chunk(CopiesAtOnce))
-            {
-                await Task.WhenAll(
-                        piece.Select(each => Bucket.CopyAsync(partition, pointer, each.Offset, each.Id, each.Kind))
+                failures += await FailuresOfAsync(async () =>
+                        ranges = await Bucket.GetPageAsync(partition, entry).ConfigureAwait(false)
                     )
                     .ConfigureAwait(false);
             }
 
-            return null;
+            foreach (var range in ranges.Where(range => range.End > pointer.Start))
+            {
+                needed.Add((range.Base, range.Id, ObjectKind.Index));
+                needed.Add((range.Base, range.Id, ObjectKind.Data));
+            }
+        }
+
+        needed.RemoveAll(each => own.Contains(Bucket.Keys.Of(partition, each.Offset, each.Id, each.Kind)));
+        foreach (var piece in needed.Chunk(CopiesAtOnce))
+        {
+            // The topic may have been given up, and a large partition takes hours.
+            if (!MayCopy || _parts.Image().PointerOrNull(partition) is not { Sources.IsEmpty: false })
+            {
+                return failures + 1;
+            }
+
+            var copies = piece.Select(each =>
+                FailuresOfAsync(() => Bucket.CopyAsync(partition, pointer, each.Offset, each.Id, each.Kind))
+            );
+            failures += (await Task.WhenAll(copies).ConfigureAwait(false)).Sum();
+        }
+
+        return failures;
+    }
+
+    /// <exception cref="ObjectStoreException">The bucket is away.</exception>
+    private async Task<int> FailuresOfAsync(Func<Task> call)
+    {
+        try
+        {
+            await call().ConfigureAwait(false);
+            return 0;
         }
         catch (ObjectStoreException e)
         {
             _parts.Events.Failed(TierWork.Copy, e);
-            return e.Fault;
+            var isAnswer = e.Fault is ObjectFault.Missing or ObjectFault.Damaged;
+            await (isAnswer ? Task.CompletedTask : Bucket.ProbeAsync()).ConfigureAwait(false);
+            return 1;
         }
     }
 }

@@ -103,13 +103,12 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
         }
     }
 
-    /// <param name="findBucket">Fails unless this node's bucket is the cluster's.</param>
-    public async Task UploadAsync(UploadSlots slots, Func<Task> findBucket)
+    public async Task UploadAsync(UploadSlots slots)
     {
         TierChange? uploaded = null;
         try
         {
-            await findBucket().ConfigureAwait(false);
+            await tiers.FindBucketAsync().ConfigureAwait(false);
             // The pointer first: the view's start may be later than the pointer's, and never earlier.
             var (pointer, view) = (log.Pointer, Partition.View);
             if (view.LeaderEpoch == epoch && Partition.Remote == log)

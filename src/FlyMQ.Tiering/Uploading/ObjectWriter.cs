@@ -9,9 +9,15 @@ namespace FlyMQ.Tiering.Uploading;
 /// Writes the objects of one <see cref="TierChange"/>. They all have the version of the image at its beginning, so a
 /// later fence refuses the change. Its methods throw <see cref="ObjectStoreException"/>.
 /// </summary>
-internal sealed class ObjectWriter(NodeTiers tiers, TopicIdPartition partition)
+internal sealed class ObjectWriter(NodeTiers tiers, Bucket bucket, TopicIdPartition partition)
 {
+    private const int ChangesOfSweep = 8;
+
     private readonly long _version = tiers.Parts.Image().Version;
+    private readonly long _endMs = tiers.Parts.MonotonicMs() + (tiers.Parts.Options.SweepIntervalMs / ChangesOfSweep);
+
+    /// <summary>The change should take no further range. With a slow bucket, each would else be refused by the next fence.</summary>
+    public bool IsLate => tiers.Parts.MonotonicMs() > _endMs;
 
     public ObjectId NewId() => new(_version, tiers.Parts.NewId());
 
@@ -46,5 +52,5 @@ internal sealed class ObjectWriter(NodeTiers tiers, TopicIdPartition partition)
     }
 
     private async Task PutAsync(Offset offset, ObjectId id, ObjectKind kind, ReadOnlyMemory<byte> bytes) =>
-        await tiers.Bucket.PutAsync(tiers.Bucket.Keys.Of(partition, offset, id, kind), bytes).ConfigureAwait(false);
+        await bucket.PutAsync(bucket.Keys.Of(partition, offset, id, kind), bytes).ConfigureAwait(false);
 }

@@ -26,7 +26,6 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     private readonly Dictionary<TieredLog, Task> _restarts = [];
     private readonly HashSet<TopicIdPartition> _toldOfOtherRecords = [];
     private Dictionary<TieredLog, LedTier> _led = [];
-    private volatile bool _hasFoundBucket;
 
     public async Task RunOnceAsync()
     {
@@ -158,17 +157,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     {
         while (_due.TryDequeue(out var led))
         {
-            await led.UploadAsync(_slots, FindBucketAsync).ConfigureAwait(false);
-        }
-    }
-
-    // A node whose settings name another bucket would commit objects that no other node finds.
-    private async Task FindBucketAsync()
-    {
-        if (!_hasFoundBucket)
-        {
-            await tiers.Bucket.FindAsync(_parts.Image().Tiers!.Catalog!.Value).ConfigureAwait(false);
-            _hasFoundBucket = true;
+            await led.UploadAsync(_slots).ConfigureAwait(false);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class Upload(
 )
 {
     private readonly TierParts _parts = tiers.Parts;
-    private readonly ObjectWriter _writer = new(tiers, partition.Id);
+    private readonly ObjectWriter _writer = new(tiers, tiers.BucketFor(TierWork.Upload, partition), partition.Id);
     private readonly long _nowMs = partition.NowMs();
     private readonly List<ManifestEntry> _ranges = [];
     private readonly List<EpochStart> _epochs = [];
@@ -85,6 +85,7 @@ internal sealed class Upload(
             while (
                 from < upTo
                 && _ranges.Count < _parts.Options.RangesOfUpload
+                && (_ranges.Count == 0 || !_writer.IsLate)
                 && !producers.IsFull
                 && partition.View.LeaderEpoch == view.LeaderEpoch
                 && !puts.Exists(put => put.IsFaulted)

@@ -56,6 +56,24 @@ public sealed class TieringScenarios : Scenario
     }
 
     [Fact]
+    public void A_backlog_gets_through_a_bucket_that_takes_less_than_a_full_upload_between_two_fences()
+    {
+        BeginTiered();
+        Bucket.Refuses = (_, _, key) => key.EndsWith(".data", StringComparison.Ordinal);
+        Write(A, 200);
+        Dictionary<string, int> waits = [];
+        Bucket.Refuses = null;
+        Bucket.Holds = (_, verb, key) =>
+            verb == "PUT"
+            && key.EndsWith(".data", StringComparison.Ordinal)
+            && (waits[key] = waits.GetValueOrDefault(key) + 1) <= 4;
+
+        AwaitTiered(A);
+
+        ReadAll(A);
+    }
+
+    [Fact]
     public void Retention_by_size_counts_each_offset_once()
     {
         BeginTiered(localBytes: 100_000);

@@ -17,6 +17,9 @@ internal sealed class WatchedStore : IObjectStore
     /// <summary>PUT, COPY and DELETE, with the key that they change.</summary>
     public ConcurrentQueue<(string Verb, string Key)> Changes { get; } = new();
 
+    /// <summary>A change of a key waits for this task.</summary>
+    public Func<string, Task> Delay { get; set; } = static _ => Task.CompletedTask;
+
     /// <summary>Takes the verb and the key of a change.</summary>
     public void Refuse(Func<string, string, bool> refuses) => _refuses = refuses;
 
@@ -52,6 +55,7 @@ internal sealed class WatchedStore : IObjectStore
             throw new ObjectStoreException(ObjectFault.Unreachable, $"{verb} {key} has no answer.");
         }
 
+        await Delay(key);
         await change();
         Changes.Enqueue((verb, key));
     }

@@ -60,6 +60,7 @@ public sealed class TieringSectionTests : IDisposable
                 ProposeAsync = _ => throw new NotSupportedException(),
                 OnDiskAsync = _ => throw new NotSupportedException(),
                 Discard = (_, _) => throw new NotSupportedException(),
+                PauseAsync = _ => Task.CompletedTask,
                 Time = time,
                 NewId = Guid.NewGuid,
                 Events = new TieringEvents(logger, time),

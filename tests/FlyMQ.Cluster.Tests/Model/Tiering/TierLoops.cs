@@ -32,6 +32,7 @@ internal sealed class TierLoops
                 ProposeAsync = process.ProposeAsync,
                 OnDiskAsync = OnDiskAsync,
                 Discard = process.Local.Discard,
+                PauseAsync = PauseAsync,
                 Time = process.Clock,
                 NewId = World.NewId,
                 Events = new TieringEvents(process.Log, process.Clock),
@@ -83,17 +84,17 @@ internal sealed class TierLoops
         }
     }
 
-    private Task OnDiskAsync(Action work)
+    private Task PauseAsync(int ms)
     {
         var waited = new TaskCompletionSource();
-        _process.After(World.Delay(3), waited.SetResult);
-        return ThenAsync();
+        _process.After(ms, waited.SetResult);
+        return waited.Task;
+    }
 
-        async Task ThenAsync()
-        {
-            await waited.Task;
-            work();
-        }
+    private async Task OnDiskAsync(Action work)
+    {
+        await PauseAsync(World.Delay(3));
+        work();
     }
 
     // The round follows in the same step, because the ledger allows retention only as far as it is now.
