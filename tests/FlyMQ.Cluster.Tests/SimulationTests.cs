@@ -67,6 +67,16 @@ public class SimulationTests(ITestOutputHelper output)
         );
     }
 
+    [Fact]
+    [Trait("scaled", "cluster")]
+    public async Task A_mirror_has_the_history_of_its_source_in_both_tiers()
+    {
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(6, 1000), compacts: false, tiers: true, mirrors: true);
+
+        Happening[] due = [Happening.GapCopied, Happening.LocalRetention, Happening.TieredRead, Happening.TieredSearch];
+        Assert.DoesNotContain(missed, happening => seeds >= 6 && due.Contains(happening));
+    }
+
     [Theory]
     [InlineData(3, false)]
     [InlineData(4, false)]

@@ -158,6 +158,16 @@ internal sealed class FetchLoop(MirrorFetcher fetcher, SourceLink link, Connecti
             tookMs = (long)parts.Time.GetElapsedTime(began).TotalMilliseconds;
             // Answers arrive on the threads that poll sockets.
             await parts.FileReaders.EnterAsync();
+            if (memory.Size > frame.Length)
+            {
+                if (OversizedBatch.Find(frame, version, parts.Work.RewrittenBytes) is { } batch)
+                {
+                    fetcher.Refuse(batch, parts.Work.RewrittenBytes);
+                }
+
+                throw memory.TooLarge();
+            }
+
             answer = Decode(frame, version, fetcher.Count);
             bytes = fetcher.Apply(answer, tookMs);
             link.Led.Throttle.Spend(bytes);
@@ -174,18 +184,28 @@ internal sealed class FetchLoop(MirrorFetcher fetcher, SourceLink link, Connecti
     /// <summary>The buffer of one answer, and its part of the budget.</summary>
     private sealed class AnswerMemory(MirrorParts parts, string mirror) : IDisposable
     {
+        /// <summary>A larger size is taken for bytes of another protocol.</summary>
+        private const int LargestAnswer = 1 << 30;
+
         private MemoryBudget.Share? _share;
         private PooledBuffer? _buffer;
 
+        /// <summary>What the source has announced.</summary>
+        public int Size { get; private set; }
+
+        public IOException TooLarge() =>
+            new(
+                $"The answer has {Size} bytes, and a node with this much memory takes batches of up to {parts.Work.RewrittenBytes}."
+            );
+
+        /// <returns>For an answer that is too large, only memory for its beginning.</returns>
         public async ValueTask<Memory<byte>> TakeAsync(int size, CancellationToken cancellation)
         {
             // An answer has its first batch whole, however large that is.
-            var largestBatch = parts.Work.RewrittenBytes;
-            if (size > largestBatch + MirrorFetcher.MaxBytes)
+            Size = size;
+            if (size > parts.Work.RewrittenBytes + MirrorFetcher.MaxBytes)
             {
-                throw new IOException(
-                    $"The answer has {size} bytes, and a node with this much memory takes batches of up to {largestBatch}."
-                );
+                size = size <= LargestAnswer ? MirrorFetcher.MaxBytes : throw TooLarge();
             }
 
             while (true)

@@ -29,6 +29,11 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     private int _stepsBack;
     private Offset _sourceStart;
     private int _lastEpoch = -1;
+
+    // Without topic ids, only a proof shows that the source's start is not that of a later topic.
+    private bool _followsStart =
+        (topicId != Guid.Empty && topicId == copy.SourceTopicId)
+        || copy.Partition.View.LogStartOffset >= copy.Partition.Log.EndOffset;
     private Task<DeleteRecordsOutcome>? _deletion;
     private volatile bool _isComplete;
 
@@ -119,7 +124,8 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         }
         else if (_stage == Stage.Copying && !SuspectsLostMarker(answer))
         {
-            copy.NoteSuccess();
+            // A proof's answer may end before the batch that is suspected.
+            copy.NoteSuccess(isPastSuspicion: _isComplete || _end > before);
         }
 
         return batches.Length;
@@ -141,7 +147,10 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         else if (start > Position.Offset)
         {
             _sourceStart = start;
-            TryBeginCopying();
+            if (TryBeginCopying() && !_followsStart)
+            {
+                copy.NoteUnproven();
+            }
         }
         else if (_end > Offset.Zero && _lastEpoch < 0)
         {
@@ -158,9 +167,9 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     /// <returns>True while something is left to do.</returns>
     public bool FollowStart()
     {
-        if (_deletion is { IsCompleted: false })
+        if (!_followsStart || _deletion is { IsCompleted: false })
         {
-            return true;
+            return _followsStart;
         }
 
         if (_deletion?.GetAwaiter().GetResult().Error is { } error and not ErrorCode.None)
@@ -178,10 +187,24 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
 
     public void Fail(string error) => copy.Fail(this, error);
 
+    /// <summary>The answer for the position begins with a batch that this node cannot take.</summary>
+    public void OnOversized(long bytes, int largestBatch)
+    {
+        var text =
+            $"The source's batch at or after offset {Position.Offset} has {bytes} bytes, and a node with this much "
+            + $"memory takes batches of up to {largestBatch}.";
+        copy.Stop(this, new MirrorStop(MirrorStopKind.BadBatch, text));
+    }
+
     private static string ErrorText(ErrorCode error) =>
         error == ErrorCode.None ? "The source's answer has no offset." : $"The source answers {error.KafkaName()}.";
 
     private static MirrorStop Cut(string how) => new(MirrorStopKind.LogCut, $"The source's log was cut: {how}.");
+
+    /// <summary>Whether compaction here has left only the header of the source's batch.</summary>
+    private static bool IsEmptied(in RecordBatchHeader theirs, in RecordBatchHeader ours) =>
+        (theirs.BaseOffset, theirs.NextOffset, theirs.HasProducerId) == (ours.BaseOffset, ours.NextOffset, false)
+        && (theirs.RecordCount == 0 || theirs.MaxTimestamp == ours.MaxTimestamp);
 
     /// <summary>Compares the first batch with this log's last, and takes off what this log has.</summary>
     private bool TryProve(ref ReadOnlyMemory<byte> batches)
@@ -195,7 +218,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         }
 
         var isRead = RecordBatchHeader.TryRead(last.WrittenSpan, out var ours);
-        var saysNothing = isRead && ours is { RecordCount: 0, HasProducerId: false };
+        var saysNothing = isRead && ours is { RecordCount: 0, HasProducerId: false } && !IsEmptied(theirs, ours);
         if (saysNothing && ours.BaseOffset > Partition.Log.StartOffset && _stepsBack++ < MaxStepsBack)
         {
             _proofEnd = ours.BaseOffset;
@@ -221,7 +244,26 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         }
 
         copy.HasDiverged &= !canCompare;
-        return TryBeginCopying();
+        _followsStart |= canCompare;
+        if (!TryBeginCopying())
+        {
+            return false;
+        }
+
+        if (canCompare)
+        {
+            return true;
+        }
+
+        if (copy.TakeLastEpoch(_end) is { } epoch)
+        {
+            // The source judges the epoch with the next fetch, and nothing is appended before that.
+            _lastEpoch = epoch;
+            return batches.IsEmpty;
+        }
+
+        copy.NoteUnproven();
+        return true;
     }
 
     private bool TryBeginCopying()
@@ -287,9 +329,10 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         }
 
         _lastEpoch = lastEpoch;
-        // A start beyond this log is for the next fetch to find.
-        _sourceStart = Offset.Max(_sourceStart, Offset.Min(new Offset(answer.LogStartOffset), _end));
-        copy.NoteAnswer(_end, answer.HighWatermark, timestampMs);
+        // A start beyond this log deletes nothing. It is for the next fetch to find.
+        var start = new Offset(answer.LogStartOffset);
+        _sourceStart = start <= _end ? Offset.Max(_sourceStart, start) : _sourceStart;
+        copy.NoteAnswer(_end, lastEpoch, answer.HighWatermark, timestampMs);
         return true;
     }
 

@@ -230,6 +230,13 @@ internal sealed class MirrorFetcher(
         return bytes;
     }
 
+    /// <summary>Stops the partition that has made the last answer too large. <see cref="Fail"/> has to follow.</summary>
+    public void Refuse(OversizedBatch batch, int largestBatch)
+    {
+        var name = _usesIds ? _names.GetValueOrDefault(batch.TopicId, "") : batch.Topic;
+        _entries.GetValueOrDefault(new(name, batch.Partition))?.Cursor.OnOversized(batch.Bytes, largestBatch);
+    }
+
     /// <summary>Ends all cursors.</summary>
     /// <param name="isSlow">No answer has come, perhaps because it was too large for the link.</param>
     public void Fail(string error, bool isSlow)

@@ -135,7 +135,11 @@ internal sealed class MirrorServices : IAsyncDisposable
             _parts.Events.Stopped(partition.Topic, partition.Id.Partition, stop.Text);
         }
 
-        if (known.Warning is null && news.Warning is { } warning)
+        if (
+            known.Warning is null or MirroredPartition.Unproven
+            && news.Warning is { } warning
+            && warning != known.Warning
+        )
         {
             _parts.Events.MayDiffer(partition.Topic, partition.Id.Partition, warning);
         }

@@ -29,6 +29,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     private int _retryMs;
     private long _retryAtMs;
     private long _sourceEnd = -1;
+    private (Offset End, int Epoch)? _last;
 
     // Times of day: when the source last had no more than this log, and when it had an end that is not reached yet.
     private long _completeAtMs = -1;
@@ -172,12 +173,14 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
 
     /// <summary>Takes an answer of the source that continues this log.</summary>
     /// <param name="end">The end of this log with the answer's records.</param>
+    /// <param name="lastEpoch">The source's epoch of the batch before that end; −1 if it is not known.</param>
     /// <param name="timestampMs">Of the answer's last batch; −1 without one.</param>
-    public void NoteAnswer(Offset end, long sourceEnd, long timestampMs)
+    public void NoteAnswer(Offset end, int lastEpoch, long sourceEnd, long timestampMs)
     {
         var nowMs = partition.NowMs();
         lock (_gate)
         {
+            _last = lastEpoch >= 0 ? (end, lastEpoch) : null;
             _sourceEnd = Math.Max(sourceEnd, end.Value);
             _lastTimestampMs = timestampMs >= 0 ? timestampMs : _lastTimestampMs;
             _soundAtMs ??= nowMs;
@@ -190,6 +193,30 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
         }
     }
 
+    /// <summary>
+    /// The source's epoch of the batch before an end, if an earlier cursor has seen it. It is given once, because the
+    /// source may no longer know it.
+    /// </summary>
+    public int? TakeLastEpoch(Offset end)
+    {
+        lock (_gate)
+        {
+            (var last, _last) = (_last, null);
+            return last?.End == end ? last.Value.Epoch : null;
+        }
+    }
+
+    /// <summary>A cursor goes on although nothing shows that the source's log continues this one.</summary>
+    public void NoteUnproven()
+    {
+        lock (_gate)
+        {
+            _news = _news with { Warning = _news.Warning ?? MirroredPartition.Unproven };
+        }
+
+        wake();
+    }
+
     /// <summary>The source had nothing more until a time of day.</summary>
     public void NoteQuietUntil(long atMs)
     {
@@ -200,11 +227,11 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     }
 
     /// <summary>An answer had nothing wrong.</summary>
-    public void NoteSuccess()
+    public void NoteSuccess(bool isPastSuspicion)
     {
         lock (_gate)
         {
-            (_error, _retryMs, _suspicion) = (null, 0, null);
+            (_error, _retryMs, _suspicion) = (null, 0, isPastSuspicion ? null : _suspicion);
         }
     }
 
@@ -217,7 +244,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
         var (nowMs, retentionMs) = (partition.NowMs(), partition.Log.Config.Compaction?.DeleteRetentionMs);
         lock (_gate)
         {
-            if (_news.Warning is not null || !(nowMs - _soundAtMs > retentionMs))
+            if (_news.Warning is not (null or MirroredPartition.Unproven) || !(nowMs - _soundAtMs > retentionMs))
             {
                 return;
             }

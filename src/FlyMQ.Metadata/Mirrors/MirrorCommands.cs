@@ -122,7 +122,7 @@ internal sealed record DeleteMirror(Guid Id, Guid MirrorId) : MirrorCommand(Id, 
                 ErrorCode.PolicyViolation,
                 $"The mirror '{mirror.Name}' still has topics ({mirror.TopicIds.Count}), such as "
                     + $"'{edit.Image.TopicsById[mirror.TopicIds.Min].Name}'. Delete them, or keep them with "
-                    + $"\"flymq-cli mirror promote {mirror.Name} --force\"."
+                    + $"\"flymq-cli mirror promote {mirror.Name}\"."
             );
         }
 

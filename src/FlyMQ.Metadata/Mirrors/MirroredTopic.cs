@@ -21,6 +21,11 @@ internal sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long Sin
 /// <summary>What has to outlive the leader of a mirrored partition.</summary>
 internal sealed record MirroredPartition
 {
+    /// <summary>The only warning that gives way to a later one.</summary>
+    public const string Unproven =
+        "Compaction or retention had taken the last copied batch when the copy went on, so it could not be compared. "
+        + "If the source's log was cut meanwhile, as by an unclean election, the copy differs from it.";
+
     public static readonly MirroredPartition Sound = new();
 
     /// <summary>Why the partition copies no more.</summary>

@@ -63,7 +63,9 @@ internal sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorRe
         var merged = new MirroredPartition
         {
             Stop = known.Stop ?? news.Stop,
-            Warning = known.Warning ?? news.Warning,
+            Warning = known.Warning is null or MirroredPartition.Unproven
+                ? news.Warning ?? known.Warning
+                : known.Warning,
             IsPromoted = known.IsPromoted || (news.IsPromoted && mark.IsPromoting),
         };
         return merged == known ? mark : mark with { Partitions = mark.Partitions.SetItem(report.Id.Partition, merged) };

@@ -104,6 +104,78 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_epoch_proves_the_log_once_the_source_has_compacted_the_last_batch_away(bool isCut)
+    {
+        _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(4, At(1, "b", "c")));
+        await _target.MirrorAsync(_source);
+        await _target.ReachesAsync(3);
+        await _target.PauseAsync();
+        _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(5, At(3, "d"))) { EpochEnd = isCut ? 1 : null };
+        await _target.ResumeAsync();
+
+        if (isCut)
+        {
+            Assert.Equal(MirrorStopKind.LogCut, (await _target.StopsAsync()).Kind);
+            Assert.Equal(["a", "b", "c"], await ValuesAsync(0));
+        }
+        else
+        {
+            await _target.ReachesAsync(4);
+            Assert.Equal(MirroredPartition.Sound, _target.Mark![0]);
+        }
+
+        static byte[] InEpoch(int epoch, byte[] batch) => Changed(batch, h => h with { LeaderEpoch = new(epoch) });
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task A_new_leader_without_a_proof_says_so_and_deletes_nothing_for_what_may_be_another_topic(long start)
+    {
+        await _target.MirrorAsync(_source);
+        await _target.ReachesAsync(3);
+        await _target.PauseAsync();
+        await _target.SettledAsync(_target.Partition.Id.TopicId);
+        await _target.BeginNewLifeAsync();
+        _source.Log = new(At(3, "d")) { Start = start, ToldStart = 3 };
+        await _target.ResumeAsync();
+
+        await UntilAsync(() => _target.Mark![0].Warning == MirroredPartition.Unproven, "the warning");
+        await FollowsAsync("e", "f");
+        Assert.Equal(["a", "b", "c", "d", "e", "f"], await ValuesAsync(0));
+    }
+
+    [Fact]
+    public async Task A_start_beyond_the_copy_and_a_source_that_has_lost_its_log_delete_nothing()
+    {
+        await _target.MirrorAsync(_source);
+        await _target.ReachesAsync(3);
+
+        _source.Log = _source.Log with { ToldStart = 1000 };
+        await FollowsAsync("d", "e");
+        _source.Log = new();
+
+        Assert.Equal(MirrorStopKind.LogCut, (await _target.StopsAsync()).Kind);
+        Assert.Equal(["a", "b", "c", "d", "e"], await ValuesAsync(0));
+    }
+
+    [Fact]
+    public async Task A_batch_that_is_too_large_for_the_node_stops_only_its_partition()
+    {
+        await using var small = await StartAsync(new WorkLimits(256 << 20, Cores: 2));
+        (_source.Second, _source.Log) = (new(At(0, new string('x', 6 << 20))), new(At(0, "a")));
+
+        await small.MirrorAsync(_source);
+
+        await UntilAsync(() => small.Mark![1].Stop is not null, "the stop");
+        Assert.Matches(@"offset 0 has 12\d{6} bytes.* up to 8388608", small.Mark![1].Stop!.Text);
+        await small.ReachesAsync(1);
+        Assert.Equal(MirroredPartition.Sound, small.Mark![0]);
+    }
+
+    [Theory]
     [InlineData("old format", (int)MirrorStopKind.OldFormat)]
     [InlineData("checksum", (int)MirrorStopKind.BadBatch)]
     [InlineData("falling offset", (int)MirrorStopKind.BadBatch)]
@@ -219,6 +291,16 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         RecordBatchHeader.TryRead(batch, out var header);
         RecordBatchHeader.WriteWithCrc(batch, change(header));
         return batch;
+    }
+
+    /// <summary>Copies one value after the other, so that whatever the earlier answers cause has begun.</summary>
+    private async Task FollowsAsync(params string[] values)
+    {
+        foreach (var value in values)
+        {
+            _source.Log = _source.Log with { Batches = [.. _source.Log.Batches, At(_source.Log.End, value)] };
+            await _target.ReachesAsync(_source.Log.End);
+        }
     }
 
     private async Task<List<string>> ValuesAsync(long from)

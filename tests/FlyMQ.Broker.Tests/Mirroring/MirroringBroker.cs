@@ -25,9 +25,11 @@ internal sealed class MirroringBroker : TestBroker
 
     public MirrorFigures? Figures => Broker.Mirroring?.Figures().FirstOrDefault(figures => figures.Id.Partition == 0);
 
-    public static async Task<MirroringBroker> StartAsync()
+    private WorkLimits? Work { get; init; }
+
+    public static async Task<MirroringBroker> StartAsync(WorkLimits? work = null)
     {
-        var broker = new MirroringBroker();
+        var broker = new MirroringBroker { Work = work };
         await broker.InitializeAsync();
         return broker;
     }
@@ -42,7 +44,7 @@ internal sealed class MirroringBroker : TestBroker
     }
 
     public Task MirrorAsync(ScriptedSource source, params (string Name, string Value)[] configs) =>
-        MirrorAsync(source.Address, ScriptedSource.ClusterId, Guid.Empty, partitions: 1, configs);
+        MirrorAsync(source.Address, ScriptedSource.ClusterId, Guid.Empty, source.Second is null ? 1 : 2, configs);
 
     public async Task UpdateAsync(Func<MirrorSettings, MirrorSettings> change)
     {
@@ -83,6 +85,7 @@ internal sealed class MirroringBroker : TestBroker
         parts with
         {
             Advertised = parts.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
+            Work = Work ?? parts.Work,
             NewObjectStore = static () => new Tiering.MemoryStore(),
             Tiering = new TieringOptions
             {

@@ -12,7 +12,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Tests.Mirroring;
 
 /// <summary>
-/// A source of one partition with the versions of Kafka 2.8, and without sessions or topic ids. A test sets its log to any
+/// A source of one or two partitions with the versions of Kafka 2.8, and without sessions or topic ids. A test sets its log to any
 /// bytes. Like Kafka, it tells no offsets with OFFSET_OUT_OF_RANGE.
 /// </summary>
 internal sealed class ScriptedSource : IAsyncDisposable
@@ -33,6 +33,9 @@ internal sealed class ScriptedSource : IAsyncDisposable
     public IPEndPoint Address => (IPEndPoint)_listener.LocalEndpoint;
 
     public SourceLog Log { get; set; }
+
+    /// <summary>The log of partition 1; null without one.</summary>
+    public SourceLog? Second { get; set; }
 
     public string Cluster { get; set; } = ClusterId;
 
@@ -101,7 +104,17 @@ internal sealed class ScriptedSource : IAsyncDisposable
             ApiKey.ApiVersions => Versions(),
             ApiKey.Metadata => Metadata(),
             ApiKey.ListOffsets => Start(),
-            _ => Fetch(FetchRequest.Read(ref reader, version).Topics[0].Partitions[0].FetchOffset),
+            _ => new FetchResponse
+            {
+                Responses =
+                [
+                    new()
+                    {
+                        Topic = MirroringBroker.Topic,
+                        Partitions = FetchRequest.Read(ref reader, version).Topics[0].Partitions.ConvertAll(Fetch),
+                    },
+                ],
+            },
         };
         var (api, bytes) = (ApiTable.Find(key)!, new ArrayBufferWriter<byte>());
         Frame.WriteResponse(bytes, api, version, correlationId, answer, Frame.ResponseSize(api, version, answer));
@@ -132,17 +145,41 @@ internal sealed class ScriptedSource : IAsyncDisposable
                     Port = Address.Port,
                 },
             ],
-            Topics = [new() { Name = MirroringBroker.Topic, Partitions = [new() { LeaderId = 1, LeaderEpoch = 0 }] }],
+            Topics =
+            [
+                new()
+                {
+                    Name = MirroringBroker.Topic,
+                    Partitions =
+                    [
+                        new() { LeaderId = 1, LeaderEpoch = 0 },
+                        new()
+                        {
+                            PartitionIndex = 1,
+                            LeaderId = 1,
+                            LeaderEpoch = 0,
+                        },
+                    ],
+                },
+            ],
         };
 
     private ListOffsetsResponse Start() =>
         new() { Topics = [new() { Name = MirroringBroker.Topic, Partitions = [new() { Offset = Log.Start }] }] };
 
-    private FetchResponse Fetch(long offset)
+    private FetchResponse.PartitionData Fetch(FetchRequest.FetchPartition asked)
     {
-        var log = Log;
+        var (log, offset) = (asked.Partition == 0 ? Log : Second!, asked.FetchOffset);
         var data = new FetchResponse.PartitionData { ErrorCode = ErrorCode.OffsetOutOfRange, HighWatermark = -1 };
-        if (offset >= log.Start && offset <= log.End)
+        if (asked.LastFetchedEpoch >= 0 && log.EpochEnd < offset)
+        {
+            data = new()
+            {
+                HighWatermark = log.End,
+                DivergingEpoch = new() { Epoch = asked.LastFetchedEpoch, EndOffset = log.EpochEnd.Value },
+            };
+        }
+        else if (offset >= log.Start && offset <= log.End)
         {
             byte[] records =
             [
@@ -152,18 +189,25 @@ internal sealed class ScriptedSource : IAsyncDisposable
             {
                 HighWatermark = log.End,
                 LastStableOffset = log.LastStable ?? log.End,
-                LogStartOffset = log.Start,
+                LogStartOffset = log.ToldStart ?? log.Start,
                 Records = new SequenceRecordsSource(new ReadOnlySequence<byte>(records)),
             };
         }
 
-        return new FetchResponse { Responses = [new() { Topic = MirroringBroker.Topic, Partitions = [data] }] };
+        data.PartitionIndex = asked.Partition;
+        return data;
     }
 }
 
 internal sealed record SourceLog(params byte[][] Batches)
 {
     public long Start { get; init; }
+
+    /// <summary>The start that fetches name; null for the true one.</summary>
+    public long? ToldStart { get; init; }
+
+    /// <summary>Where the epoch that a fetch names has ended; null if it goes on.</summary>
+    public long? EpochEnd { get; init; }
 
     /// <summary>Null for the end.</summary>
     public long? LastStable { get; init; }

@@ -129,7 +129,9 @@ internal sealed class RandomRun
     private void Mirror()
     {
         var run = new MirroredRun(_cluster);
+        var tiered = _cluster.Tiers is null ? null : new TieredRun(_cluster);
         run.Begin(Repeat, FaultyMs);
+        tiered?.Begin(Repeat);
         Repeat(World.Any(600, 1200, 2500), Strike);
         Repeat(3000, TakeSnapshot);
         Repeat(200, () => AtAnyNode((process, ledger) => process.After(0, () => Readers.Read(process, ledger))));
@@ -141,6 +143,7 @@ internal sealed class RandomRun
         World.Run(FaultyMs);
         _hasEnded = true;
         run.Finish();
+        tiered?.Finish();
     }
 
     private ClusterSettings Compacted(ClusterSettings settings) =>

@@ -207,6 +207,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             ?? GroupConfigs.LimitProblem(resource.Type, after, changed, key => configs.BrokerInt(image, key))
             ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
                 ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Target.Length)
+                    ?? Mirroring.MirroredConfigs.Problem(topic, after)
                     ?? TieringConfigs.Problem(configs, image, topic with { Configs = after }, topic.Configs, HasBucket)
                 : null);
         return problem is null ? (error, message) : (WrongValue(resource.Type), problem);

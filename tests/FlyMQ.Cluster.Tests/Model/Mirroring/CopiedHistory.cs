@@ -110,7 +110,8 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
 
         cluster.Invariants.Check(process);
         var (view, shown) = (partition.View, new HashSet<KeyedRecord>());
-        for (var from = view.LogStartOffset; from < view.LastStableOffset; )
+        var start = Offset.Max(view.LogStartOffset, view.LocalStartOffset);
+        for (var from = start; from < view.LastStableOffset; )
         {
             var read = partition.Reader.Read(
                 view,
@@ -128,7 +129,7 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
         // A node that starts from a snapshot shows a decided transaction before its marker is committed.
         var isEarly = (KeyedRecord r) => _open.Values.Any(open => open.Contains(r)) && source.HasCommitted(r);
         if (
-            shown.Except(_committed.Values).Where(r => r.Offset >= view.LogStartOffset.Value && !isEarly(r)).ToList()
+            shown.Except(_committed.Values).Where(r => r.Offset >= start.Value && !isEarly(r)).ToList()
             is [var wrong, ..]
         )
         {
@@ -139,12 +140,31 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
             ? _committed.Values.GroupBy(record => record.Key, (_, all) => all.Last())
             : _committed.Values;
         var isReadable = (KeyedRecord r) =>
-            r.Offset >= view.LogStartOffset.Value
+            r.Offset >= start.Value
             && r.Offset < view.LastStableOffset.Value
             && _decidedAt[r.Offset] < view.LastStableOffset;
         if (due.Where(isReadable).Except(shown).ToList() is [var missing, ..])
         {
             ledger.Fail($"Lost: node {process.Machine} does not show {missing}.");
+        }
+    }
+
+    /// <summary>Judges one answer to <c>read_committed</c>, which may come from the bucket.</summary>
+    public void CheckAnswer(
+        int node,
+        ReadOnlyMemory<byte> batches,
+        IReadOnlyList<Storage.AbortedTransaction> aborted,
+        Offset from
+    )
+    {
+        var shown = Visible(batches, aborted).ToHashSet();
+        var decided = Visible(batches, []).Except(_open.Values.SelectMany(open => open));
+        foreach (var record in decided.Where(record => record.Offset >= from.Value))
+        {
+            if (shown.Contains(record) != _committed.ContainsKey(record.Offset))
+            {
+                ledger.Fail($"Uncommitted: node {node} is wrong about the transaction of {record}.");
+            }
         }
     }
 

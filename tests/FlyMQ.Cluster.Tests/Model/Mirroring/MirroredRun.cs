@@ -45,7 +45,7 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         repeat(_world.Any(2000, 100_000), () => Update(isPaused: _world.Chance(0.3), _world.Any(0, 0, 3000)));
         repeat(300, Probe);
         // A proof needs the last batch on both sides, so only logs that keep it are cut.
-        if (cluster.Settings is { RetentionShare: 0, Compaction: null } && _world.Chance(0.4))
+        if (cluster.Settings is { RetentionShare: 0, Compaction: null, Tiering: null } && _world.Chance(0.4))
         {
             _world.After(_world.Random.Next(lastsMs), () => AtSource(Cut));
         }

@@ -49,13 +49,17 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
             }
         }
 
-        foreach (var wait in Error == ErrorCode.None && from < upTo ? Search(ledger.BatchAt(from).CreatedAtMs) : [])
+        var searches = Error == ErrorCode.None && from < upTo && ledger.BatchAt(from).Records > 0;
+        foreach (var wait in searches ? Search(ledger.BatchAt(from).CreatedAtMs) : [])
         {
             yield return wait;
         }
 
         HasEnded = true;
     }
+
+    private static bool HasData(Batch batch) =>
+        RecordBatchHeader.TryRead(batch.Bytes, out var header) && header is { IsControl: false, RecordCount: > 0 };
 
     private IEnumerable<Wait> Search(long timeMs)
     {
@@ -70,13 +74,14 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
             }
 
             // A marker has its leader's time, and that clock may have jumped.
-            if (found is { Error: ErrorCode.None, Offset.Value: >= 0 } && ledger.BatchAt(found.Offset).ProducerId > 0)
+            if (found is { Error: ErrorCode.None, Offset.Value: >= 0 } && HasData(ledger.BatchAt(found.Offset)))
             {
                 _world.Count(found.Offset < partition.View.LocalStartOffset ? Happening.TieredSearch : Happening.Read);
                 var expected = start;
                 for (
                     ;
-                    ledger.BatchAt(expected) is var batch && (batch.ProducerId < 0 || batch.CreatedAtMs < timeMs);
+                    ledger.BatchAt(expected) is var batch
+                        && (!HasData(batch) || batch.CreatedAtMs < timeMs || expected < batch.CommittedAt);
                     expected += 1
                 ) { }
 
@@ -112,6 +117,7 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
         HashSet<long> aborting = [];
         process.Cluster.Invariants.Check(process);
         ledger.Show(process.Machine, bytes.WrittenMemory, Position);
+        ledger.Copies?.CheckAnswer(process.Machine, bytes.WrittenMemory, aborted, Position);
         for (
             var reader = new RecordBatchReader(bytes.WrittenMemory);
             reader.MoveNext();
@@ -120,7 +126,7 @@ internal sealed class TierConsumer(BrokerProcess process, Partition partition, L
         {
             var header = reader.Header;
             Assert.True(
-                IsCompacted || header.BaseOffset <= next,
+                IsCompacted || ledger.Copies is not null || header.BaseOffset <= next,
                 $"Lost: node {process.Machine} skips from {next} to {header.BaseOffset}."
             );
             while (listed.TryPeek(out var first) && first.FirstOffset <= header.LastOffset)
