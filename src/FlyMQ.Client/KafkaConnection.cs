@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 
@@ -73,5 +74,10 @@ public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswe
     }
 
     private static IOException WrongSize(ApiDescription api, int size) =>
-        new($"The answer to {api.Name} announces {size} bytes.");
+        new(
+            $"The answer to {api.Name} announces {size} bytes.",
+            size == BinaryPrimitives.ReadInt32BigEndian("HTTP"u8)
+                ? new ProtocolViolationException("speaks HTTP. Give the address that Kafka's clients use.")
+                : null
+        );
 }

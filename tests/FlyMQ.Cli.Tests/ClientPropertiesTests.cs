@@ -151,7 +151,7 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
     }
 
     [Fact]
-    [Trait("long", "mirror")]
+    [Trait("long", "mirrors")]
     public void The_stores_of_keytool_are_read_by_their_content()
     {
         stores.NeedKeytool();

@@ -38,6 +38,11 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
         Assert.Equal(["old"], await SuggestAsync("mirror status ol"));
         (await _target.TryAsync("mirror delete old --yes")).FailedWith("promot");
 
+        (await _target.TryAsync("topics purge moved.a --yes")).FailedWith("Delete the records at the source");
+        (await _target.TryAsync($"mirror update old --from {source.Address}")).FailedWith("Add --properties");
+        var altered = await _target.RunAsync("topics alter moved.a --config segment.ms=1h");
+        Assert.Contains("The mirror old replaces", altered.Output, StringComparison.Ordinal);
+
         await _target.RunAsync("mirror pause old");
         await _target.RunAsync("mirror update old --throttle none");
         var mirror = (await _target.RunAsync("mirror list -o json")).Json[0];
@@ -67,7 +72,7 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("long", "mirror")]
+    [Trait("long", "mirrors")]
     public async Task What_is_in_the_way_is_named_and_can_be_mended()
     {
         await source.CreateAsync("taken", 1, "there");
@@ -77,6 +82,7 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
         Assert.DoesNotContain("secret", wrong.FailedWith("log in").Error, StringComparison.Ordinal);
         var plan = await _target.TryAsync($"{create} {Properties(SharedBroker.Password)} --dry-run");
         Assert.Equal((1, true), (plan.Code, plan.Output.Contains("taken exists here", StringComparison.Ordinal)));
+        Assert.StartsWith("Would not create", plan.Lines[^1], StringComparison.Ordinal);
         (await _target.TryAsync($"{create} {Properties(SharedBroker.Password)}")).FailedWith("taken exists here");
         (await _target.TryAsync("mirror status old")).FailedWith("flymq-cli mirror list");
 

@@ -94,6 +94,18 @@ internal static class AccessRules
         return [.. ofTopics[false], .. narrowed];
     }
 
+    /// <summary>
+    /// Tells the rules that cover promoted topics, and none that is still copied. They follow no more: operators take
+    /// rights away at the source to keep its clients out, and the same clients need them here.
+    /// </summary>
+    public static Func<AclRule, bool> Settled(IEnumerable<string> promoted, IEnumerable<string> copied)
+    {
+        string[] left = [.. promoted.Order(StringComparer.Ordinal)],
+            staying = [.. copied.Order(StringComparer.Ordinal)];
+        return rule =>
+            rule.ResourceType == AclResourceType.Topic && Covered(rule, left).Any() && !Covered(rule, staying).Any();
+    }
+
     /// <summary>The source's quotas that can be set here.</summary>
     public static List<QuotaChange> Quotas(
         IEnumerable<DescribeClientQuotasResponse.EntryData> source,

@@ -20,6 +20,9 @@ internal sealed class Comparison
 
     public List<AclRule> RemovedAcls { get; } = [];
 
+    /// <summary>Rules are to be copied, but could not be read or are refused.</summary>
+    public bool LacksAcls { get; private set; }
+
     public List<QuotaChange> Quotas { get; } = [];
 
     /// <summary>The topics, rules and quotas that were read, as a measure of the work.</summary>
@@ -42,6 +45,7 @@ internal sealed class Comparison
         var comparison = new Comparison(rules.Compare(topics, findings)) { Size = topics.Count };
         if (mirror is { IsPromoted: false, Settings.CopiesAcls: true })
         {
+            comparison.LacksAcls = true;
             await findings.TryAsync(async () =>
                 comparison.CompareAcls(await source.AclsAsync(cancellation), mirror, image, findings)
             );
@@ -60,19 +64,27 @@ internal sealed class Comparison
     private void CompareAcls(List<AclRule> source, MirrorImage mirror, ClusterImage image, Findings findings)
     {
         Size += source.Count / 10;
-        var topics = image
-            .Topics.Values.Where(topic => !topic.IsInternal)
-            .ToLookup(
-                topic =>
-                    mirror.TopicIds.Contains(topic.Id)
-                    || (mirror.Ended.TryGetValue(topic.Name, out var end) && end == MirrorEnd.Promoted),
-                topic => topic.Name
-            );
-        var mirrored = topics[true].Concat(Topics.New.Select(topic => topic.Source.Name));
-        if (AccessRules.Acls(source, [.. mirrored], [.. topics[false]], findings) is { } wanted)
+        List<string> copied = [.. Topics.New.Select(topic => topic.Source.Name)],
+            promoted = [],
+            others = [];
+        foreach (var topic in image.Topics.Values.Where(topic => !topic.IsInternal))
         {
+            var kind =
+                mirror.TopicIds.Contains(topic.Id) ? (topic.Mirror!.IsPromoting ? promoted : copied)
+                : mirror.Ended.TryGetValue(topic.Name, out var end) && end == MirrorEnd.Promoted ? promoted
+                : others;
+            kind.Add(topic.Name);
+        }
+
+        var isSettled = AccessRules.Settled(promoted, copied);
+        if (
+            AccessRules.Acls(source.FindAll(r => !isSettled(r)), [.. copied, .. promoted], others, findings) is
+            { } wanted
+        )
+        {
+            LacksAcls = false;
             AddedAcls.AddRange(wanted.Where(rule => !image.Acls.Contains(rule)).Order());
-            RemovedAcls.AddRange(mirror.Acls.Where(rule => !wanted.Contains(rule)));
+            RemovedAcls.AddRange(mirror.Acls.Where(rule => !wanted.Contains(rule) && !isSettled(rule)));
         }
     }
 

@@ -35,7 +35,15 @@ internal sealed class MirrorChanges(
     {
         // The rules come first, so that those which deny are there when the records are.
         await CopyAclsAsync(comparison.AddedAcls, comparison.RemovedAcls);
-        await CreateAsync(comparison.Topics);
+        if (!comparison.LacksAcls && !HasFailed)
+        {
+            await CreateAsync(comparison.Topics);
+        }
+        else if (comparison.Topics.New is [var (first, _), ..])
+        {
+            findings.Note("topics_wait", $"New topics, such as {first.Name}, wait until the access rules are copied.");
+        }
+
         await GrowAsync(comparison.Topics.Grown);
         await ProposeEachAsync(
             comparison.Topics.Configured.Where(c =>

@@ -15,6 +15,7 @@ namespace FlyMQ.Admin.Mirrors;
 internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, MirrorImage mirror)
 {
     private readonly Findings _findings = new();
+    private bool _mayDescribeCluster = true;
 
     public async Task<MirrorPlan> PlanAsync()
     {
@@ -36,7 +37,9 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             )),
         ];
         var bytes = sizes is null ? null : topics.Sum(topic => topic.Bytes);
+        PatternHints.Add(mirror.Settings, _findings);
         CheckTopics(topics);
+        CheckGroups(topics, groups);
         await CheckCapacityAsync(topics, bytes);
         NoteDifferences(topics, groups);
         return new MirrorPlan(
@@ -77,9 +80,8 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
         catch (Exception error) when (Findings.IsOfSource(error))
         {
             var isRight = error is RefusedException { Refusal: Refusal.Authorization };
-            var advice = isRight
-                ? "The mirror's user lacks Describe on the cluster, which only this plan needs."
-                : error.Message;
+            var advice = isRight ? "The mirror's user lacks Describe on the cluster." : error.Message;
+            _mayDescribeCluster &= !isRight;
             _findings.Note("plan_incomplete", $"{consequence} {advice}");
             return null;
         }
@@ -87,11 +89,14 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
 
     private void CheckTopics(List<PlannedTopic> topics)
     {
-        if (topics.Count == 0 && _findings.Problems.Count == 0)
+        if (topics.Count == 0 && _findings.Problems.All(problem => problem.Topic is null))
         {
+            var visible = source.Topics.Values.Count(topic => !topic.IsInternal);
             _findings.Problem(
                 "no_topics",
-                $"No topic matches {mirror.Settings.TopicPattern} among the {source.Topics.Count} that the mirror's user may describe."
+                visible == 0
+                    ? "The source shows the mirror's user no topic. It needs Read and DescribeConfigs on the topics."
+                    : $"No topic matches {mirror.Settings.TopicPattern} among the {visible} that the mirror's user may describe."
             );
         }
 
@@ -104,6 +109,19 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             {
                 _findings.Problem(Findings.MissingRight, $"The mirror's user needs Read on the topic {name}.", name);
             }
+        }
+    }
+
+    // Without Describe on the cluster the source hides groups instead of refusing them, and their offsets would be lost.
+    private void CheckGroups(List<PlannedTopic> topics, List<SourceGroup> groups)
+    {
+        if (topics.Count > 0 && groups.Count == 0 && mirror.Settings.GroupPattern is not null && !_mayDescribeCluster)
+        {
+            _findings.Problem(
+                Findings.MissingRight,
+                "The source shows the mirror's user no group of these topics. It needs Describe on the groups. "
+                    + "If no offsets have to follow, give an empty pattern of groups."
+            );
         }
     }
 

@@ -3,6 +3,7 @@ using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Metadata.Patterns;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
@@ -140,6 +141,9 @@ internal sealed class Promotion
         await source.RefreshAsync(aborted);
         var pending = await PendingAsync(source, findings);
         var after = new SourcePositions(await EndsAsync(), groups);
+        var (own, pattern) = (names.ToHashSet(), TextPattern.ForTopics(_mirror.Settings.TopicPattern)!);
+        await source.RequireAgreementAsync(name => own.Contains(name) || (IsWhole && pattern.IsMatch(name)), aborted);
+        var now = (await _call.CurrentImageAsync()).Mirrors.GetValueOrDefault(_mirror.Name);
         foreach (var problem in ofOffsets.Problems)
         {
             findings.Problem(problem.Reason, problem.Summary);
@@ -151,6 +155,7 @@ internal sealed class Promotion
         [
             .. PromotionRules.WaitingFor(_topics, before, after, copied),
             .. pending,
+            .. PromotionRules.ChangesOf(_mirror, now, IsWhole),
             .. pending.Count == 0 ? [] : copied.Check?.Problems.Where(IsAboutThese) ?? [],
         ];
 

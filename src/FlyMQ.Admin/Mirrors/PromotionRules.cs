@@ -1,5 +1,6 @@
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -12,6 +13,8 @@ internal sealed record SourcePositions(
 /// <summary>Decides what a promotion waits for, and what it warns of. Pure.</summary>
 internal static class PromotionRules
 {
+    private const string MayBeMissing = "records_may_be_missing";
+
     /// <summary>Why the source does not stand still, or is not copied yet. Empty if the topics can be promoted.</summary>
     public static List<MirrorFinding> WaitingFor(
         IEnumerable<TopicImage> topics,
@@ -36,7 +39,8 @@ internal static class PromotionRules
                 .Select(p =>
                     (Index: p, Led: copied.Of(topic.Name, p), End: after.Ends.GetValueOrDefault((topic.Name, p), -1))
                 )
-                .Where(p => p.Led?.Copied != p.End)
+                // A leader that cannot read the source has not compared its log with it.
+                .Where(p => p.Led?.Copied != p.End || p.Led.Error is not null)
                 .ToList();
             if (unequal is [var (index, led, end), ..])
             {
@@ -55,8 +59,20 @@ internal static class PromotionRules
             findings.Problem("group_moves", $"The group {group.Id} still commits at the source.");
         }
 
+        // A group that changes its coordinator may be listed by neither.
+        foreach (var id in earlier.Keys.Except(after.Groups.Select(group => group.Id)))
+        {
+            findings.Problem("group_moves", $"The source has just stopped listing the group {id}.");
+        }
+
         return [.. findings.Problems];
     }
+
+    /// <summary>Whether the mirror is no longer the one that was checked. It may have taken topics that are not copied yet.</summary>
+    public static List<MirrorFinding> ChangesOf(MirrorImage before, MirrorImage? now, bool isWhole) =>
+        now?.Revision == before.Revision && (!isWhole || now.TopicIds.IsSubsetOf(before.TopicIds))
+            ? []
+            : [new MirrorFinding("not_followed", "The mirror has been changed meanwhile.")];
 
     /// <summary>What the source's clients may notice after any promotion.</summary>
     public static void Warn(IEnumerable<TopicImage> topics, CopiedEnds copied, Findings warnings)
@@ -86,16 +102,41 @@ internal static class PromotionRules
         Findings warnings
     )
     {
+        List<(string Name, long Seconds)> level = [];
         foreach (var topic in topics)
         {
             var led = Enumerable.Range(0, topic.Partitions.Length).Select(p => copied.Of(topic.Name, p)).ToList();
             var lacking = led.Sum(p => Math.Max(0, p?.SourceEnd - p?.Copied ?? 0));
-            var summary = led.Exists(p => p?.SourceEnd is null || p.LagMs is null)
-                ? $"{topic.Name} lacks {lacking} records or more. The source's end is not known for all its partitions."
-                : FormattableString.Invariant(
-                    $"{topic.Name} lacks {lacking} records that the source is known to have, and may lack all that it took in the last {Math.Max(1, Math.Ceiling(led.Max(p => p!.LagMs!.Value) / 1000.0))} s."
-                );
-            warnings.Note("records_may_be_missing", summary, topic.Name);
+            if (led.Exists(p => p?.SourceEnd is null || p.LagMs is null))
+            {
+                var summary =
+                    $"{topic.Name} lacks {lacking} records or more. The source's end is not known for all its partitions.";
+                warnings.Note(MayBeMissing, summary, topic.Name);
+                continue;
+            }
+
+            var seconds = Math.Max(1, (long)Math.Ceiling(led.Max(p => p!.LagMs!.Value) / 1000.0));
+            if (lacking == 0)
+            {
+                level.Add((topic.Name, seconds));
+                continue;
+            }
+
+            warnings.Note(
+                MayBeMissing,
+                $"{topic.Name} lacks {lacking} records that the source is known to have, and may lack all that it took in the last {seconds} s.",
+                topic.Name
+            );
+        }
+
+        // One line for these, so that they do not hide the topics that are known to lack records.
+        if (level is [var (first, _), ..])
+        {
+            var subject = level.Count == 1 ? $"{first} has" : $"{first} and {level.Count - 1} more have";
+            warnings.Note(
+                MayBeMissing,
+                $"{subject} all records that the source is known to have, and may lack what it took in the last {level.Max(t => t.Seconds)} s."
+            );
         }
 
         if (copiesGroups)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Mirroring;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Protocol.Messages;
@@ -20,11 +21,16 @@ internal sealed class SourceCluster : IDisposable
 
     private const int BrokersAtOnce = 8;
 
+    /// <summary>A broker that is cut off from its cluster tells of no change. So another is asked after this many.</summary>
+    private const int RefreshesOfBroker = 10;
+
     private readonly ConnectionSettings _settings;
+    private readonly BrokerAddress[] _given;
     private readonly ClusterClient _bootstrap;
     private readonly ConcurrentDictionary<int, BrokerConnection> _connections = [];
     private Dictionary<int, BrokerAddress> _brokers = [];
     private int _any;
+    private long _refreshes;
 
     /// <param name="clusterId">The id that the source must have. Null to take the first one that it tells.</param>
     /// <exception cref="FormatException">The settings cannot be used.</exception>
@@ -32,7 +38,8 @@ internal sealed class SourceCluster : IDisposable
     {
         (MaxTopics, MaxOffsetBytes) = (parts.Metadata.Limits.Partitions, parts.Groups.OffsetMemoryBytes / 2);
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
-        _bootstrap = new ClusterClient(BrokerAddress.ParseList(source.Bootstrap), _settings);
+        _given = BrokerAddress.ParseList(source.Bootstrap);
+        _bootstrap = new ClusterClient(_given, _settings);
         ClusterId = clusterId;
     }
 
@@ -60,7 +67,7 @@ internal sealed class SourceCluster : IDisposable
             IncludeTopicAuthorizedOperations = withRights,
         };
         var answer = await _bootstrap
-            .MetadataAsync(request, elsewhere: false, cancellation)
+            .MetadataAsync(request, elsewhere: ++_refreshes % RefreshesOfBroker == 0, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (string.IsNullOrEmpty(answer.ClusterId) || answer.Brokers.Count == 0)
         {
@@ -84,6 +91,48 @@ internal sealed class SourceCluster : IDisposable
         {
             Disconnect(broker);
         }
+    }
+
+    /// <summary>
+    /// Throws unless every broker names the brokers and leaders of the last <see cref="RefreshAsync"/>. One that is cut off
+    /// from its cluster still answers as the leader that it was, and only the others know better.
+    /// </summary>
+    /// <param name="matters">Chooses the topics.</param>
+    public async Task RequireAgreementAsync(Func<string, bool> matters, CancellationToken cancellation)
+    {
+        var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
+        var leaders = LeadersOf(Topics.Values);
+        await AskEachAsync(Brokers, CompareAsync, failed: null, cancellation);
+
+        async Task<bool> CompareAsync(int broker, BrokerConnection connection)
+        {
+            var answer = await connection
+                .AskAsync(request, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return
+                answer.ClusterId == ClusterId
+                && answer.Brokers.Select(b => b.NodeId).ToHashSet().SetEquals(Brokers)
+                && LeadersOf(answer.Topics).SetEquals(leaders)
+                ? true
+                : throw new IOException(
+                    $"The source's brokers do not agree on who leads: {connection.Address} says otherwise than another. "
+                        + "One may be cut off from its cluster."
+                );
+        }
+
+        HashSet<(string, Guid, int, int, int)> LeadersOf(IEnumerable<ListedTopic> topics) =>
+            [
+                .. from topic in topics
+                where topic.Name is TopicNames.ConsumerOffsets || (topic.Name is { } name && matters(name))
+                from partition in topic.Partitions
+                select (
+                    topic.Name!,
+                    topic.TopicId,
+                    partition.PartitionIndex,
+                    partition.LeaderId,
+                    partition.LeaderEpoch
+                ),
+            ];
     }
 
     /// <summary>Asks one broker after the other until one answers.</summary>
@@ -163,7 +212,7 @@ internal sealed class SourceCluster : IDisposable
         {
             if (!_connections.TryGetValue(broker, out var connection))
             {
-                connection = _connections[broker] = await BrokerConnection.OpenAsync(address, _settings, cancellation);
+                connection = _connections[broker] = await OpenAsync(broker, address, cancellation);
             }
 
             // The answer may arrive on a thread that polls sockets.
@@ -173,6 +222,21 @@ internal sealed class SourceCluster : IDisposable
         {
             Disconnect(broker);
             throw;
+        }
+    }
+
+    private async Task<BrokerConnection> OpenAsync(int broker, BrokerAddress address, CancellationToken cancellation)
+    {
+        try
+        {
+            return await BrokerConnection.OpenAsync(address, _settings, cancellation);
+        }
+        catch (IOException error) when (!_given.Contains(address))
+        {
+            throw new IOException(
+                $"The source advertises {address} for its broker {broker}, and every node here must reach that. {error.Message}",
+                error
+            );
         }
     }
 

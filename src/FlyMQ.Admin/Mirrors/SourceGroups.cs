@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Metadata.Patterns;
 using FlyMQ.Protocol;
@@ -24,7 +25,7 @@ internal static class SourceGroups
 
     /// <summary>Asks each broker for the groups that it coordinates.</summary>
     /// <param name="isCopied">Chooses the topics. A group without offsets in them is left out, unless it is a share group.</param>
-    /// <param name="findings">Takes the failures of single brokers.</param>
+    /// <param name="findings">Takes the failures of single brokers, and the groups that are refused.</param>
     public static async Task<List<SourceGroup>> GroupsAsync(
         this SourceCluster source,
         string? pattern,
@@ -39,9 +40,18 @@ internal static class SourceGroups
         }
 
         var bytes = 0L;
+        ConcurrentQueue<string> refused = [];
         var matches = TextPattern.ForTopics(pattern)!;
         var names = source.Topics.Values.DistinctBy(t => t.TopicId).ToDictionary(t => t.TopicId, t => t.Name!);
         var answers = await source.AskEachAsync(source.Brokers, ReadAsync, findings.Problem, cancellation);
+        foreach (var group in refused.Distinct().Order(StringComparer.Ordinal))
+        {
+            findings.Problem(
+                Findings.MissingRight,
+                $"The mirror's user needs Describe on the group {group}. Or take it out of the mirror's pattern of groups."
+            );
+        }
+
         return [.. answers.SelectMany(a => a).DistinctBy(g => g.Id).OrderBy(g => g.Id, StringComparer.Ordinal)];
 
         async Task<List<SourceGroup>> ReadAsync(int broker, BrokerConnection connection)
@@ -65,6 +75,12 @@ internal static class SourceGroups
                     .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 foreach (var group in together)
                 {
+                    if (ErrorOf(group.GroupId, answer, isBatched) == ErrorCode.GroupAuthorizationFailed)
+                    {
+                        refused.Enqueue(group.GroupId);
+                        continue;
+                    }
+
                     List<SourceOffset> offsets =
                     [
                         .. OffsetsOf(group.GroupId, answer, isBatched, names)
@@ -111,6 +127,11 @@ internal static class SourceGroups
             }
             : new OffsetFetchRequest { GroupId = groups[0].GroupId, Topics = null };
 
+    private static ErrorCode ErrorOf(string group, OffsetFetchResponse answer, bool isBatched) =>
+        isBatched
+            ? answer.Groups.Find(one => one.GroupId == group)?.ErrorCode ?? ErrorCode.NotCoordinator
+            : answer.ErrorCode;
+
     /// <param name="names">Version 10 names topics by their ids.</param>
     private static IEnumerable<SourceOffset> OffsetsOf(
         string group,
@@ -120,7 +141,7 @@ internal static class SourceGroups
     )
     {
         var own = answer.Groups.Find(one => one.GroupId == group);
-        var error = isBatched ? own?.ErrorCode ?? ErrorCode.NotCoordinator : answer.ErrorCode;
+        var error = ErrorOf(group, answer, isBatched);
         // The group may have been deleted since it was listed.
         Require(error == ErrorCode.GroupIdNotFound ? ErrorCode.None : error);
         return own is null

@@ -28,6 +28,9 @@ internal static class SourceTopics
     /// <summary>An answer has about 2 KiB for each.</summary>
     private const int TopicsOfRequest = 500;
 
+    /// <summary>Kafka tells this asker the end of its log, and a consumer only the high watermark.</summary>
+    private const int DebuggingReplica = -2;
+
     /// <summary>Describes the topics that are wanted and not internal.</summary>
     public static async Task<List<SourceTopic>> DescribeAsync(
         this SourceCluster source,
@@ -66,7 +69,10 @@ internal static class SourceTopics
         return described;
     }
 
-    /// <summary>Asks the leaders for the starts or the high watermarks of all partitions of some topics.</summary>
+    /// <summary>
+    /// Asks the leaders for the starts or the ends of all partitions of some topics. An end includes the records that
+    /// <c>acks=1</c> has acknowledged, and that a hung follower keeps from being committed.
+    /// </summary>
     /// <param name="timestamp">One of <see cref="Partitions.ListOffsetsTimestamp"/>.</param>
     public static async Task<Dictionary<(string Topic, int Partition), long>> OffsetsAsync(
         this SourceCluster source,
@@ -170,7 +176,7 @@ internal static class SourceTopics
     ) =>
         new()
         {
-            ReplicaId = -1,
+            ReplicaId = DebuggingReplica,
             TimeoutMs = 10_000,
             Topics =
             [

@@ -1,6 +1,7 @@
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Metadata.Patterns;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -18,6 +19,7 @@ internal static class StatusRules
                 .OrderBy(topic => topic.Name, StringComparer.Ordinal)
                 .Select(topic => TopicOf(topic, settings.IsPaused, ends, findings)),
         ];
+        NoteSettings(mirror, topics, findings);
         List<MirrorFinding> problems = [.. ends.Check?.Problems ?? [], .. findings.Problems];
         var state =
             topics.Count == 0 && mirror.IsPromoted ? "promoted"
@@ -75,6 +77,30 @@ internal static class StatusRules
     /// <summary>For example "Partition 3 of orders (and 2 more)".</summary>
     public static string Name(TopicImage topic, int first, int count) =>
         $"Partition {first} of {topic.Name}{(count > 1 ? $" (and {count - 1} more)" : "")}";
+
+    private static void NoteSettings(MirrorImage mirror, List<MirroredTopicInfo> topics, Findings findings)
+    {
+        if (mirror.IsPromoted)
+        {
+            return;
+        }
+
+        PatternHints.Add(mirror.Settings, findings);
+        if (mirror.Settings.IsPaused)
+        {
+            findings.Note("paused", "The lag in records leaves out what the source has taken since the pause.");
+        }
+
+        var pattern = TextPattern.ForTopics(mirror.Settings.TopicPattern)!;
+        foreach (var topic in topics.Where(topic => topic.State != "promoting" && !pattern.IsMatch(topic.Name)))
+        {
+            findings.Note(
+                "outside_pattern",
+                $"{topic.Name} matches the pattern no more, and is copied until you promote or delete it.",
+                topic.Name
+            );
+        }
+    }
 
     private static MirroredTopicInfo TopicOf(TopicImage topic, bool isPaused, CopiedEnds ends, Findings findings)
     {

@@ -109,7 +109,7 @@ internal sealed class TopicRules(ClusterImage image, MirrorImage mirror, ConfigR
             findings.Problem(
                 Findings.TopicExists,
                 $"The topic {taken} exists here, so the source's {name} cannot be copied. "
-                    + "Delete it, or take it out of the mirror's pattern.",
+                    + "A client may have created it by using it. Delete it, or take it out of the mirror's pattern.",
                 name
             );
         }

@@ -61,7 +61,11 @@ internal static class ConfigRoutes
             node: null,
             $"The topic {topic.Name}"
         );
-        return change with { Summary = change.Summary + await DelayWarnings.OfTopicChangeAsync(call, topic, body) };
+        var mirrored = topic.Mirror is { IsPromoting: false } mark
+            ? $" The mirror {mark.Mirror} replaces all but tiering's keys with its source's, so change them there."
+            : "";
+        var delays = await DelayWarnings.OfTopicChangeAsync(call, topic, body);
+        return change with { Summary = change.Summary + delays + mirrored };
     }
 
     internal static async Task<ChangeResult> ChangeGroupAsync(AdminCall call, ChangeConfigs body)

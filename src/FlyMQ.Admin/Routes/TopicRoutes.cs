@@ -268,6 +268,13 @@ internal static class TopicRoutes
             );
         }
 
+        if (topic.Mirror is { IsPromoting: false } mark)
+        {
+            var message =
+                $"The topic is a copy that the mirror '{mark.Mirror}' writes. Delete the records at the source.";
+            throw ApiException.Of(ErrorCode.PolicyViolation, "", message);
+        }
+
         var wanted = body.BeforeTime is { } time ? await call.Kafka.OffsetsAtAsync(topic, ends, time) : ends;
         var cuts = partitions.ToDictionary(
             p => p,

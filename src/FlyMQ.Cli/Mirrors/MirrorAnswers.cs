@@ -51,9 +51,15 @@ internal static class MirrorAnswers
         Findings(report, "In the way", plan.Problems, Tone.Bad)
             .Line()
             .Line(
-                plan.DryRun
-                    ? $"Would create the mirror {plan.Name} with {topics}."
-                    : $"Created the mirror {plan.Name} with {topics}. See: flymq-cli mirror status {plan.Name}"
+                plan switch
+                {
+                    { DryRun: true } when plan.Problems.Any(problem => problem.Reason == "topic_exists") =>
+                        $"Would not create the mirror {plan.Name}, because a topic exists here.",
+                    { DryRun: true } => $"Would create the mirror {plan.Name} with {topics}.",
+                    _ => $"Created the mirror {plan.Name} with {topics}. "
+                        + (plan.Problems is [] ? "" : "It goes on by itself once nothing is in the way. ")
+                        + $"See: flymq-cli mirror status {plan.Name}",
+                }
             );
         return new Answer(Json.Of(plan), grid, report);
     }
@@ -62,6 +68,7 @@ internal static class MirrorAnswers
     {
         var mirror = status.Mirror;
         var grid = withPartitions ? PartitionGrid(status) : TopicGrid(status);
+        var noCheck = mirror.State is "paused" or "promoted" ? "" : "not yet";
         string?[] alsoCopied = [mirror.Acls ? "access rules" : null, mirror.Quotas ? "quotas" : null];
         var report = new Report()
             .Facts(
@@ -78,7 +85,7 @@ internal static class MirrorAnswers
                 ("Groups", NamesOf(status.Groups)),
                 ("Also copies", string.Join(", ", alsoCopied.OfType<string>())),
                 ("Promoted or deleted", NamesOf(status.Finished)),
-                ("Last check", status.CheckedSecondsAgo is { } age ? $"{Cell.Seconds(age).Text} ago" : "not yet")
+                ("Last check", status.CheckedSecondsAgo is { } age ? $"{Cell.Seconds(age).Text} ago" : noCheck)
             )
             .TableIfAny(grid);
         Findings(report, "Notes", status.Notes, Tone.Plain);

@@ -137,6 +137,13 @@ internal static class MirrorCommands
                 if (run.Get(From) is not null || run.Get(Properties) is not null)
                 {
                     var present = (await run.Api.GetAsync<MirrorStatus>(PathOf(run))).Mirror;
+                    if (run.Get(Properties) is null && present.Security != "plain text")
+                    {
+                        throw new IOException(
+                            $"Add --properties. The stored settings ({present.Security}) never go to a new address."
+                        );
+                    }
+
                     change = change with { Source = SourceOf(run, present.Bootstrap) };
                 }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -76,6 +77,7 @@ internal sealed class BrokerConnection : IDisposable
             : throw new RefusedException(
                 Refusal.Unsupported,
                 $"{Address} does not offer {api.Name} in version {ours}."
+                    + (api.Key == ApiKey.Metadata ? " Is this a controller's listener?" : "")
             );
     }
 
@@ -161,8 +163,8 @@ internal sealed class BrokerConnection : IDisposable
         {
             cancellation.ThrowIfCancellationRequested();
             throw new IOException(
-                limit.IsCancellationRequested
-                    ? $"{Address} has not answered {api.Name} in time."
+                limit.IsCancellationRequested ? $"{Address} has not answered {api.Name} in time."
+                    : e.InnerException is ProtocolViolationException foreign ? $"{Address} {foreign.Message}"
                     : $"The connection to {Address} has failed. {e.Message}{Hint}",
                 e
             );

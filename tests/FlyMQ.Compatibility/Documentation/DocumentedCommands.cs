@@ -119,7 +119,7 @@ public sealed class DocumentedCommands
     }
 
     [Fact]
-    [Trait("long", "mirror")]
+    [Trait("long", "mirrors")]
     public async Task Every_command_of_the_way_from_Kafka_does_what_the_page_says()
     {
         Require(["kcat", "curl", "jq", "openssl", "java"]);

@@ -9,7 +9,7 @@ using FlyMQ.Compatibility.Security;
 namespace FlyMQ.Compatibility.Mirrors;
 
 /// <summary>Applications move from three nodes of Kafka to three of FlyMQ. <c>Move.java</c> has them, and their checks.</summary>
-[Trait("long", "mirror")]
+[Trait("long", "mirrors")]
 public sealed class MoveFromKafka(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using FlyMQ.Broker.Tests.Security;
+using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Growth;
 using FlyMQ.Verification.Running;
@@ -34,6 +36,35 @@ internal sealed class MirrorSite(Random random)
         {
             Assert.True(DateTime.UtcNow < end, $"Waited in vain for {what}.");
         }
+    }
+
+    /// <summary>Gives the nodes a listener with TLS and SCRAM at their next starts.</summary>
+    /// <returns>The file of settings with which librdkafka would log in there.</returns>
+    public string Guard(TestCertificates certificates)
+    {
+        var certificate = certificates.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30));
+        Cluster.Settings["security.protocols"] = "guarded=SASL_SSL";
+        Cluster.Settings["security.tls.certificate_file"] = certificate;
+        Cluster.Settings["security.tls.key_file"] = TestCertificates.KeyOf(certificate);
+        foreach (var node in ClusterUnderTest.Ids)
+        {
+            Cluster[node].GuardedPort = FreePorts.Take(1);
+        }
+
+        var addresses = ClusterUnderTest.Ids.Select(node => $"127.0.0.1:{Cluster[node].GuardedPort}");
+        var file = Path.Combine(certificates.Folder, "client.conf");
+        File.WriteAllText(
+            file,
+            $"""
+            bootstrap.servers={string.Join(',', addresses)}
+            security.protocol=sasl_ssl
+            sasl.mechanisms=SCRAM-SHA-256
+            sasl.username=admin
+            sasl.password={Cluster.AdminPassword}
+            ssl.ca.location={certificates.AuthorityFile}
+            """
+        );
+        return file;
     }
 
     /// <summary>Starts the nodes that do not run, and waits until all replicas are in sync.</summary>

@@ -9,8 +9,8 @@ namespace FlyMQ.Verification.Mirrors;
 internal sealed record Seen(int Partition, long Offset, string Key, string? Value, long Timestamp);
 
 /// <summary>
-/// An application on librdkafka at one cluster: producers of a plain, a compacted and a transactional topic, and a group
-/// that reads the plain one. Disposing ends it at once, as a disaster would.
+/// An application on librdkafka at one cluster: producers of a plain topic in each codec, of a compacted and of a
+/// transactional topic, and a group that reads the plain one. Disposing ends it at once, as a disaster would.
 /// </summary>
 /// <param name="site">Goes into its values.</param>
 internal sealed class MirroredApplication(string bootstrap, string site) : IAsyncDisposable
@@ -24,6 +24,9 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
     public const int Partitions = 3;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    /// <summary>librdkafka sends a batch uncompressed if that is shorter.</summary>
+    private static readonly string Padding = new('x', 200);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _clients = [];
@@ -102,7 +105,10 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
     {
         Action[] clients =
         [
-            () => Produce(Plain, CompressionType.Lz4, n => ($"key {n}", $"{site} {n}")),
+            .. Enum.GetValues<CompressionType>()
+                .Select(codec =>
+                    (Action)(() => Produce(Plain, codec, n => ($"key {n}", $"{site} {codec} {n} {Padding}")))
+                ),
             () => Produce(Compacted, CompressionType.Zstd, n => CompactedAt(compactedEnd + n)),
             Transact,
             Consume,

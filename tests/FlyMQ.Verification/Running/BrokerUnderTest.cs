@@ -36,6 +36,9 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     public int HealthPort => Port + 2;
     public int AdminPort => Port + 4;
 
+    /// <summary>The port of a second listener for clients, named <c>guarded</c>. Null for none.</summary>
+    public int? GuardedPort { get; set; }
+
     /// <summary>The program of the next start.</summary>
     public string Binary { get; set; }
 
@@ -91,7 +94,7 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         Dictionary<string, string> flags = new(settings)
         {
             ["data_dir"] = Path.Combine(DataFolder, "data"),
-            ["listeners"] = Invariant($"clients={Host}:{Port}"),
+            ["listeners"] = Invariant($"clients={Host}:{Port}") + (GuardedPort is null ? "" : Invariant($",guarded={Host}:{GuardedPort}")),
             ["metadata.listen"] = Invariant($"{Host}:{Port + 1}"),
             ["health.listen"] = Invariant($"{Host}:{HealthPort}"),
             ["observability.metrics.listen"] = Invariant($"127.0.0.1:{Port + 3}"),

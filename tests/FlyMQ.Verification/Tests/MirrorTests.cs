@@ -1,12 +1,13 @@
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
+using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Mirrors;
 using static FlyMQ.Verification.Mirrors.MirroredApplication;
 
 namespace FlyMQ.Verification.Tests;
 
-/// <summary>Two clusters of three processes. The second mirrors the first, and takes over when that is lost.</summary>
+/// <summary>Two clusters of three processes. The second mirrors the first over TLS and SCRAM, and takes over when that is lost.</summary>
 [Trait("needs", "processes")]
 [Trait("long", "mirrors")]
 public sealed class MirrorTests : IAsyncDisposable
@@ -23,11 +24,13 @@ public sealed class MirrorTests : IAsyncDisposable
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"seed {_seed}, {_first.Cluster.Folder}, {_second.Cluster.Folder}"
         );
+        using var certificates = new TestCertificates();
+        var properties = _first.Guard(certificates);
         await Task.WhenAll(_first.HealAsync(), _second.HealAsync());
         await using var before = new MirroredApplication(_first.Bootstrap, "first");
         await before.CreateTopicsAsync();
         before.Start(compactedEnd: 0);
-        await _second.RunAsync(1, $"mirror create standby --from {_first.Bootstrap}");
+        await _second.RunAsync(1, $"mirror create standby --properties {properties}");
         await FollowsAsync(before, node: 1);
         foreach (var node in ClusterUnderTest.Ids)
         {

@@ -21,6 +21,41 @@ public sealed class AccessRulesTests
     );
 
     [Fact]
+    public void A_rule_follows_no_more_once_all_its_topics_are_promoted()
+    {
+        var isSettled = AccessRules.Settled(promoted: ["orders.eu", "payments"], copied: ["orders.us"]);
+        AclRule[] rules =
+        [
+            Read,
+            Read with
+            {
+                ResourceName = "orders.e",
+            },
+            Read with
+            {
+                ResourceName = "future",
+            },
+            Read with
+            {
+                ResourceName = "pay",
+                ResourceType = AclResourceType.Group,
+            },
+            Read with
+            {
+                ResourceName = "*",
+                Pattern = AclPatternType.Literal,
+            },
+            Read with
+            {
+                ResourceName = "payments",
+                Pattern = AclPatternType.Literal,
+            },
+        ];
+
+        Assert.Equal(["orders.e", "payments"], rules.Where(isSettled).Select(rule => rule.ResourceName));
+    }
+
+    [Fact]
     public void Rules_are_copied_as_they_are_but_for_those_about_the_cluster()
     {
         var ofCluster = new AclRule(

@@ -48,6 +48,23 @@ public sealed class FollowingTests
             await copy.MetricsAsync()
         );
 
+        foreach (
+            var change in new[]
+            {
+                """ "retention.ms": "1" """,
+                """ "retention.ms": null """,
+                """ "cleanup.policy": "compact" """,
+            }
+        )
+        {
+            await copy.Api.RefusesAsync(
+                "PATCH topics/orders/configs",
+                $"{{\"configs\": {{{change}}}}}",
+                400,
+                "follows the source of the mirror 'old'"
+            );
+        }
+
         // The promotion must not come before any of these.
         await source.Api.ChangeAsync("POST topics/orders/partitions", new AddPartitions(2));
         await source.Api.ChangeAsync(
@@ -75,6 +92,50 @@ public sealed class FollowingTests
         status = await copy.Api.GetAsync<MirrorStatus>("mirrors/old");
         Assert.Equal("promoted: orders orders.late", $"{status.Mirror.State}: {string.Join(' ', status.Finished)}");
         await copy.Api.ChangeAsync("DELETE mirrors/old");
+    }
+
+    [Fact]
+    [Trait("long", "mirrors")]
+    public async Task A_new_topic_waits_for_the_rule_that_denies_it()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        var (denial, right) = (
+            new AclInfo("User:anna", "Topic", "salaries", "Read") { Permission = "Deny" },
+            "acls?principal=User:mirror&resource_type=Cluster"
+        );
+        await source.CreateAsync("salaries", 1);
+        await source.AllowAsync(denial);
+        await source.Api.AskAsync<AclChange>($"DELETE {right}");
+
+        await copy.Api.AskAsync<MirrorPlan>("POST mirrors", new CreateMirror("old", both.Login, Acls: true));
+
+        Assert.Empty((await both.UntilAsync(status => status.Problems.Any(p => p.Reason == "missing_right"))).Topics);
+        Assert.Null(copy.Kafka.PartitionsOf("salaries"));
+        await source.AllowAsync(new AclInfo("User:mirror", "Cluster", "kafka-cluster", "Describe"));
+        await both.CopiedAsync(0);
+        Assert.Contains(denial, await copy.Api.ListAsync<AclInfo>("acls"));
+    }
+
+    [Fact]
+    [Trait("long", "mirrors")]
+    public async Task Rights_that_the_source_takes_from_a_promoted_topic_stay_here()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        await Task.WhenAll(source.CreateAsync("orders", 1), source.CreateAsync("payments", 1));
+        AclInfo moved = new("User:anna", "Topic", "orders", "Write"),
+            staying = new("User:anna", "Topic", "payments", "Write");
+        await source.AllowAsync(moved, staying);
+        await copy.Api.AskAsync<MirrorPlan>("POST mirrors", new CreateMirror("old", both.Login, Acls: true));
+        await both.CopiedAsync(0, 0);
+        await both.PromoteAsync(new PromoteMirror(["orders"], QuietSeconds: 0));
+
+        await source.AllowAsync(moved with { Permission = "Deny" });
+        await source.Api.AskAsync<AclChange>("DELETE acls?principal=User:anna&permission=Allow");
+        await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        Assert.Equal([moved], await copy.Api.ListAsync<AclInfo>("acls?principal=User:anna"));
     }
 
     [Fact]

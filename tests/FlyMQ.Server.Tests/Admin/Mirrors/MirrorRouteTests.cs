@@ -1,4 +1,5 @@
 using System.Text;
+using FlyMQ.Admin.Mirrors;
 using FlyMQ.Client.Admin;
 using FlyMQ.Compatibility.Brokers;
 
@@ -73,6 +74,63 @@ public sealed class MirrorRouteTests
     }
 
     [Fact]
+    public async Task The_plan_names_the_rights_without_which_the_source_hides_topics_and_groups()
+    {
+        await using var both = await TwoBrokers.StartAsync(mayRead: false);
+        var source = both.Source;
+        await source.CreateAsync("orders", 1);
+        await source.Kafka.CommitAsync("audit", "orders", 0);
+        await source.Kafka.CommitAsync("billing", "orders", 0);
+        var body = new CreateMirror("old", both.Login);
+        Task<MirrorPlan> PlanAsync(CreateMirror of) =>
+            both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors?dry_run=true", of);
+
+        Assert.Contains((await PlanAsync(body with { Acls = true })).Problems, p => p.Reason == "no_topics");
+
+        await source.AllowAsync(
+            new("User:mirror", "Topic", "*", "Read"),
+            new("User:mirror", "Topic", "*", "DescribeConfigs")
+        );
+        Assert.Contains("Describe on the groups", Assert.Single((await PlanAsync(body)).Problems).Summary);
+        Assert.Empty((await PlanAsync(body with { Groups = "" })).Problems);
+
+        await source.AllowAsync(
+            new("User:mirror", "Cluster", "kafka-cluster", "Describe"),
+            new("User:mirror", "Group", "billing", "Describe")
+        );
+        var plan = await PlanAsync(body with { Topics = "orders*" });
+        Assert.Contains("Describe on the group audit", Assert.Single(plan.Problems).Summary);
+        Assert.Equal(["billing"], plan.Groups);
+        Assert.EndsWith("Did you mean orders.*?", plan.Notes.Single(note => note.Reason == "pattern_unlikely").Summary);
+    }
+
+    [Theory]
+    [InlineData("orders-*", "orders-.*")]
+    [InlineData("orders, pay*,", "orders|pay.*")]
+    [InlineData("orders.*|payments", "orders.*|payments")]
+    [InlineData("o[0-9]*a{1,2}", "o[0-9]*a{1,2}")]
+    [InlineData("", "")]
+    public void A_glob_or_a_list_is_told_from_a_regular_expression(string pattern, string meant) =>
+        Assert.Equal(meant, PatternHints.MeantBy(pattern));
+
+    [Fact]
+    public async Task An_advertised_address_that_does_not_answer_is_named_as_such()
+    {
+        await using var both = new TwoBrokers();
+        var advertised = $"127.0.0.1:{FreePorts.Take(1)}";
+        await Task.WhenAll(
+            both.Source.StartAsync(("advertised_listeners", $"guarded={advertised}")),
+            both.Copy.StartAsync()
+        );
+        await both.Source.Api.ChangeAsync("PUT users/mirror", new SetPassword(TwoBrokers.Password));
+        await both.Source.AllowAsync(new AclInfo("User:mirror", "Topic", "*", "Read"));
+        await both.Source.CreateAsync("orders", 1);
+
+        var body = new CreateMirror("old", both.Login);
+        await both.Copy.Api.RefusesAsync("POST mirrors", body, 503, $"The source advertises {advertised}");
+    }
+
+    [Fact]
     public async Task Bad_input_is_refused_and_changes_nothing()
     {
         await using var both = await TwoBrokers.StartAsync();
@@ -97,6 +155,7 @@ public sealed class MirrorRouteTests
             (body with { Source = login with { Tls = new("ca.pem") } }, 400, "has no PEM certificate"),
             (body with { Source = login with { Tls = new(PrivateKey: "key") } }, 400, "need each other"),
             (body with { Source = new($"127.0.0.1:{FreePorts.Take(1)}") }, 503, "Cannot connect"),
+            (body with { Source = new($"127.0.0.1:{both.Source.Broker.AdminPort}") }, 503, "speaks HTTP"),
             (
                 body with
                 {
@@ -155,6 +214,9 @@ public sealed class MirrorRouteTests
             ("paused", "plain text, SCRAM-SHA-512 as mirror", ".*", "", 5000),
             (info.State, info.Security, info.Topics, info.Groups, info.ThrottleBytesPerSecond)
         );
+        await api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Topics: "x"));
+        var notes = (await api.GetAsync<MirrorStatus>("mirrors/old")).Notes.Select(note => note.Reason);
+        Assert.Equal(["paused", "outside_pattern"], notes);
         await api.RefusesAsync("POST mirrors/old/promotion", new PromoteMirror(), 409, "is paused");
         await api.RefusesAsync("DELETE mirrors/old?dry_run=true", null, 409, "still has topics");
         var shown = await api.Http.GetStringAsync("mirrors/old", TestContext.Current.CancellationToken);
@@ -163,7 +225,7 @@ public sealed class MirrorRouteTests
         await api.ChangeAsync("DELETE mirrors/old");
         Assert.Empty(await api.ListAsync<MirrorInfo>("mirrors"));
         Assert.Equal(
-            Enumerable.Repeat("mirror.change admin Mirror:old admin", 4),
+            Enumerable.Repeat("mirror.change admin Mirror:old admin", 5),
             await api.EventsAsync("type=mirror.change")
         );
 

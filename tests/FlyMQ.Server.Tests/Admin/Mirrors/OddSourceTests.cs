@@ -1,8 +1,10 @@
+using System.Net;
+using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 
-/// <summary>Sources that are old or silent.</summary>
+/// <summary>Sources that are old, silent or split.</summary>
 [Trait("long", "mirrors")]
 public sealed class OddSourceTests : IAsyncLifetime
 {
@@ -42,6 +44,54 @@ public sealed class OddSourceTests : IAsyncLifetime
         Assert.Equal([1], await _both.Copy.Kafka.CommittedAsync("billing"));
         Assert.Equal([2], await _both.Copy.Kafka.CommittedAsync("shipping"));
         Assert.Empty(_proxy.Unexpected);
+    }
+
+    [Fact]
+    public async Task A_promotion_believes_neither_a_deposed_leader_nor_a_high_watermark_that_hangs()
+    {
+        await using var other = new OldKafkaProxy(_both.Source.GuardedPort);
+        await _both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors", Body with { Acls = false, Quotas = false });
+        await _both.CopiedAsync(3);
+
+        _proxy.Uncommitted = 2;
+        await WaitsAsync("is copied up to offset 3, and the source ends at 5");
+
+        _proxy.Uncommitted = 0;
+        var port = IPEndPoint.Parse(other.Address).Port;
+        _proxy.OnMetadata = answer =>
+            answer.Brokers.Add(
+                new()
+                {
+                    NodeId = 77,
+                    Host = "127.0.0.1",
+                    Port = port,
+                }
+            );
+        other.OnMetadata = answer =>
+        {
+            _proxy.OnMetadata(answer);
+            answer
+                .Topics.Find(topic => topic.Name == "orders")
+                ?.Partitions.ForEach(partition => partition.LeaderEpoch++);
+        };
+        await WaitsAsync("do not agree on who leads");
+
+        other.OnMetadata = _proxy.OnMetadata;
+        await _both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        Task WaitsAsync(string reason) =>
+            Until.TrueAsync(
+                async () =>
+                {
+                    var answer = await _both.Copy.Api.AskAsync<MirrorPromotion>(
+                        "POST mirrors/old/promotion",
+                        new PromoteMirror(QuietSeconds: 0)
+                    );
+                    Assert.False(answer.Done);
+                    return answer.WaitingFor.Any(finding => finding.Summary.Contains(reason, StringComparison.Ordinal));
+                },
+                reason
+            );
     }
 
     [Fact]

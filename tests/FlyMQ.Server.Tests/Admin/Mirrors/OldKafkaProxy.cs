@@ -6,6 +6,8 @@ using System.Net.Sockets;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 
@@ -46,6 +48,12 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
     /// <summary>Requests that it does not offer.</summary>
     public ConcurrentQueue<string> Unexpected { get; } = [];
 
+    /// <summary>Changes the answers to Metadata.</summary>
+    public Action<MetadataResponse>? OnMetadata { get; set; }
+
+    /// <summary>Kafka's logs have so many records above their high watermarks, which consumers are not told.</summary>
+    public int Uncommitted { get; set; }
+
     /// <summary>From now on it takes requests, and answers none.</summary>
     public void FallSilent() => _isSilent = true;
 
@@ -74,6 +82,23 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
         var correlationId = BinaryPrimitives.ReadInt32BigEndian(request.AsSpan(8));
         Frame.WriteResponse(frame, api, 3, correlationId, offer, Frame.ResponseSize(api, 3, offer));
         return frame.WrittenMemory;
+    }
+
+    private static bool AsksForLogEnds(byte[] request, short version)
+    {
+        var reader = new WireReader(request.AsMemory(Frame.SizePrefix));
+        RequestHeader.Read(ref reader);
+        return ListOffsetsRequest.Read(ref reader, version).ReplicaId != -1;
+    }
+
+    private static ReadOnlyMemory<byte> Changed<T>(ApiDescription api, short version, byte[] frame, Action<T> change)
+        where T : class, IResponseMessage<T>
+    {
+        var answer = Frame.ReadResponse<T>(new(frame.AsMemory(Frame.SizePrefix)), version, out var correlationId);
+        change(answer);
+        var bytes = new ArrayBufferWriter<byte>();
+        Frame.WriteResponse(bytes, api, version, correlationId, answer, Frame.ResponseSize(api, version, answer));
+        return bytes.WrittenMemory;
     }
 
     private async Task AcceptAsync(int brokerPort)
@@ -112,7 +137,28 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
                 await broker.GetStream().WriteAsync(request, _ending.Token);
                 var answer = await ReadAsync(broker);
                 await Task.Delay(_isSilent ? Timeout.Infinite : 0, _ending.Token);
-                await client.GetStream().WriteAsync(api == ApiKey.ApiVersions ? Offer(request) : answer, _ending.Token);
+                await client
+                    .GetStream()
+                    .WriteAsync(
+                        api switch
+                        {
+                            ApiKey.ApiVersions => Offer(request),
+                            ApiKey.Metadata when OnMetadata is { } change => Changed(
+                                MetadataRequest.Api,
+                                version,
+                                answer,
+                                change
+                            ),
+                            ApiKey.ListOffsets when AsksForLogEnds(request, version) => Changed<ListOffsetsResponse>(
+                                ListOffsetsRequest.Api,
+                                version,
+                                answer,
+                                ends => ends.Topics[0].Partitions[0].Offset += Uncommitted
+                            ),
+                            _ => answer,
+                        },
+                        _ending.Token
+                    );
             }
         }
         catch (Exception error) when (error is IOException or SocketException or OperationCanceledException)

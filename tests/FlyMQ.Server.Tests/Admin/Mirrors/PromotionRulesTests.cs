@@ -35,6 +35,34 @@ public sealed class PromotionRulesTests
     }
 
     [Fact]
+    public void A_promotion_waits_for_a_leader_that_cannot_read_the_source_and_for_a_group_that_has_vanished()
+    {
+        var ends = new SourcePositions(new() { [("orders", 0)] = 5, [("orders", 1)] = 9 }, []);
+        var before = ends with { Groups = [new("billing", false, [new("orders", 0, 4, "")])] };
+        var copied = Ends(new CopiedPartition("orders", 1, 9, 9, Error: "Cannot connect."));
+
+        Assert.Equal(
+            [
+                "Partition 1 of orders is copied up to offset 9, and the source ends at 9. Cannot connect.",
+                "The source has just stopped listing the group billing.",
+            ],
+            PromotionRules.WaitingFor([_here["orders"]], before, ends, copied).Select(finding => finding.Summary)
+        );
+    }
+
+    [Fact]
+    public void A_whole_promotion_does_not_take_a_topic_that_it_has_not_checked()
+    {
+        var mirror = _here.Mirror;
+        var grown = mirror with { TopicIds = mirror.TopicIds.Add(Guid.NewGuid()) };
+
+        Assert.Single(PromotionRules.ChangesOf(mirror, grown, isWhole: true));
+        Assert.Single(PromotionRules.ChangesOf(mirror, mirror with { Revision = 7 }, isWhole: true));
+        Assert.Empty(PromotionRules.ChangesOf(mirror, grown, isWhole: false));
+        Assert.Empty(PromotionRules.ChangesOf(grown, mirror, isWhole: true));
+    }
+
+    [Fact]
     public void A_forced_promotion_says_what_may_be_missing()
     {
         var (ends, warnings) = (
