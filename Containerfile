@@ -1,5 +1,5 @@
 # The image on a base of your choice, from the binaries of ./publish.sh:
-#   docker build --tag flymq:0.1.0 --file Containerfile .
+#   docker build --tag flymq:0.2.0 --file Containerfile .
 # The base's glibc must not be older than that of the machine which compiled them.
 ARG BASE=debian:13-slim
 FROM ${BASE}

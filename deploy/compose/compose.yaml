@@ -2,7 +2,7 @@
 name: flymq
 
 x-node: &node
-  image: flymq:0.1.0
+  image: flymq:0.2.0
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 45s

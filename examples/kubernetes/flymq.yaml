@@ -55,7 +55,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: flymq
-          image: flymq:0.1.0
+          image: flymq:0.2.0
           env:
             - name: FLYMQ_DATA_DIR
               value: /var/lib/flymq

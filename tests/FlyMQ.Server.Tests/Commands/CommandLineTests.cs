@@ -146,7 +146,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Version_shows_the_version() => Assert.StartsWith("flymq 0.1.0", (await Run(["version"])).Output, StringComparison.Ordinal);
+    public async Task Version_shows_the_version() => Assert.StartsWith("flymq 0.2.0", (await Run(["version"])).Output, StringComparison.Ordinal);
 
     private static async Task<(int Code, string Output, string Error)> Run(
         string[] args, Func<BrokerOptions, int>? run = null, Dictionary<string, string>? environment = null)
