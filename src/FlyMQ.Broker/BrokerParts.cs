@@ -84,7 +84,7 @@ public sealed record BrokerParts
     /// <inheritdoc cref="Metadata.Commands.RegisterBroker.MayHaveLostRecords"/>
     public bool MayHaveLostRecords { get; init; }
 
-    /// <summary>The last process has not stopped cleanly.</summary>
+    /// <summary>The last process has not stopped cleanly, or the folder cannot prove that it has.</summary>
     internal bool HasCrashed { get; init; }
 
     /// <summary>The age of the health probe's write to the data folder; 0 while there is none.</summary>

@@ -18,6 +18,9 @@ internal readonly record struct FolderGeneration(Guid DirectoryId, int Count)
 {
     private const int CountingVersion = 8;
 
+    /// <summary>The byte of an incarnation that is 1 if its start has begun no generation.</summary>
+    private const int UncountedAt = 7;
+
     /// <summary>How far a node's folder was when it registered.</summary>
     public static FolderGeneration Of(Guid directoryId, Guid incarnation)
     {
@@ -34,6 +37,14 @@ internal readonly record struct FolderGeneration(Guid DirectoryId, int Count)
         registered is null ? default
         : registered.Generation > 0 ? new(registered.DirectoryId, registered.Generation)
         : Of(registered.DirectoryId, registered.IncarnationId);
+
+    /// <summary>
+    /// Whether a full disk has kept the last process from beginning any generation. A copy from before it then looks like
+    /// the folder that it has left, so a clean stop proves nothing.
+    /// </summary>
+    public static bool IsUncounted(BrokerImage? registered) =>
+        registered is { Generation: 0, IncarnationId: { Version: CountingVersion } incarnation }
+        && incarnation.ToByteArray(bigEndian: true)[UncountedAt] == 1;
 
     public bool IsOlderThan(FolderGeneration registered) =>
         DirectoryId == registered.DirectoryId && Count < registered.Count;
@@ -54,12 +65,13 @@ internal readonly record struct FolderGeneration(Guid DirectoryId, int Count)
             Count = (IsOlderThan(registered) ? registered.Count : Count) + 1,
         };
 
-    public Guid ToIncarnation(Guid random)
+    public Guid ToIncarnation(Guid random, bool isCounted = true)
     {
         Span<byte> bytes = stackalloc byte[16];
         _ = random.TryWriteBytes(bytes, bigEndian: true, out _);
         BinaryPrimitives.WriteInt32BigEndian(bytes, Count);
         bytes[6] = (byte)((CountingVersion << 4) | (bytes[6] & 0x0F));
+        bytes[UncountedAt] = isCounted ? (byte)0 : (byte)1;
         return new Guid(bytes, bigEndian: true);
     }
 }

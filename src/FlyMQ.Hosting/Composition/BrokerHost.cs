@@ -295,6 +295,7 @@ internal sealed class BrokerHost : IRunningBroker
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, topicOf, cancellation);
         var hasCrashed = !_files.FileExists(LogStore.FilesIn(options.DataDir).CleanShutdown);
         var replicas = generation is null ? null : new ReplicaStore(_nodeId, _metadata, _files, options.DataDir, time, loggers.CreateLogger("FlyMQ.Replication"));
+        var mayLackRecords = replicas?.MayLackRecords ?? hasCrashed;
         Guid? incarnation = replicas is null ? null : await replicas.CountStartAsync(generation!, _metadata.HasOldFolder, cancellation);
         _logs = replicas is null ? Open(TopicOf) : await replicas.OpenAsync(Open, cancellation);
         var codecs = new CodecCache(_guard, options.State.SchemaBytes);
@@ -305,7 +306,7 @@ internal sealed class BrokerHost : IRunningBroker
             BucketName = options.Bucket.Name ?? "", ObjectPrefix = options.Bucket.Prefix, Tiering = options.Tiering, CleanerNow = storage.CleanerNow,
             SourceSeal = new(options.Cluster.IsCluster ? ClusterStart.SecretOf(options.Cluster, _files) : null),
             IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
-            HasCrashed = hasCrashed, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
+            HasCrashed = mayLackRecords, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
         });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.

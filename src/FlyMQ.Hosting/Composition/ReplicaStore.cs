@@ -31,6 +31,10 @@ internal sealed partial class ReplicaStore(
 
     private readonly StoreFiles _store = LogStore.FilesIn(dataDir);
 
+    /// <summary>Whether the logs must be compared before they lead, as after a crash. Read it before the store is opened.</summary>
+    public bool MayLackRecords =>
+        !files.FileExists(_store.CleanShutdown) || FolderGeneration.IsUncounted(metadata.Image.BrokerOrNull(nodeId));
+
     /// <summary>Comes first. An old copy of the folder keeps its logs, but none of them may lead before it has caught up.</summary>
     /// <param name="isKnownOld">The quorum has found that out already.</param>
     /// <returns>The incarnation to register.</returns>

@@ -35,7 +35,7 @@ internal sealed class GenerationFile
         catch (StorageFullException)
         {
             // A node starts on a full disk too. It then registers the generation that the folder has.
-            return Found.ToIncarnation(Guid.NewGuid());
+            return Found.ToIncarnation(Guid.NewGuid(), isCounted: false);
         }
     }
 

@@ -62,7 +62,6 @@ internal sealed class StoreLoops(BrokerProcess process)
             yield return Wait.For(100);
         }
 
-        HasCrashed = !disk.FileExists(LogStore.FilesIn(Node.DataDir).CleanShutdown);
         var options = new LogStoreOptions
         {
             DataDir = Node.DataDir,
@@ -78,6 +77,7 @@ internal sealed class StoreLoops(BrokerProcess process)
         options = _settings.KeepingSeed is { } seed ? options.Keeping(seed) : options;
         disk.Unflushed = _settings.Fault == PlantedFault.KeepsWithoutFlush ? ".kept" : null;
         var replicas = new ReplicaStore(process.Machine, new StartingQuorum(process), disk, Node.DataDir, clock, log);
+        HasCrashed = replicas.MayLackRecords;
         Generation = new GenerationFile(disk, Node.DataDir, process.DirectoryId);
         var counting = replicas.CountStartAsync(Generation, isKnownOld: false, default);
         yield return Wait.Until(() => counting.IsCompleted);

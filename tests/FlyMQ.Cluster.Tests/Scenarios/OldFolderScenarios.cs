@@ -29,6 +29,30 @@ public sealed class OldFolderScenarios : Scenario
     }
 
     [Fact]
+    public void A_backup_from_before_a_start_on_a_full_disk_does_not_lead_without_a_comparison()
+    {
+        var first = Begin(new ClusterSettings());
+        C.CopiesFolderAtExit = true;
+        C.Process.Stop();
+        Until(() => !C.IsRunning);
+        C.Disk.Capacity = C.Disk.UsedBytes;
+        Restart(C);
+        C.Disk.Capacity = long.MaxValue;
+        Unfence(C);
+        Until(() => State.Isr.Length == 3);
+        var second = Commit(A);
+
+        Array.ForEach(Cluster.Nodes, node => node.Kill());
+        C.RestoreSnapshot();
+        Array.ForEach([A, B], Restart);
+        Assert.Equal([C.Id], State.Isr);
+        Restart(C);
+
+        Assert.NotNull(State.UnverifiedOrNull(C.Id));
+        Finish(first, second);
+    }
+
+    [Fact]
     public void The_others_hear_of_a_cleaning_only_when_a_snapshot_from_before_it_would_be_recognised()
     {
         List<ProduceRequest> writes = [Begin(new ClusterSettings { Keys = 3, Compaction = new CompactionConfig() })];
