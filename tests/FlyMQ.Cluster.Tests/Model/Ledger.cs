@@ -108,6 +108,12 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
                 : _made.GetValueOrDefault((header.ProducerId, header.ProducerEpoch, header.BaseSequence));
             // Compaction leaves gaps, and TableCheck finds those that it must not leave.
             from = Keys is null ? from : Offset.Max(from, Offset.Min(header.BaseOffset, End));
+            // An answer leaves out a mirror's empty batches if it has others.
+            while (Copies is not null && from < Offset.Min(header.BaseOffset, End) && BatchAt(from).Records == 0)
+            {
+                from += 1;
+            }
+
             if (
                 batch is null
                 || !(bytes.Span[16..].SequenceEqual(batch.Bytes.AsSpan(16)) || (isOld && Keys!.Has(bytes, header)))

@@ -29,6 +29,8 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     /// <summary>Records were taken from the disk, and no process has finished its start since.</summary>
     public bool IsHarmed { get; set; }
 
+    public bool HadFlippedBit { get; private set; }
+
     /// <summary>The journal's writer stands still.</summary>
     public bool HoldsFlushes { get; set; }
 
@@ -149,7 +151,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
     public void FlipBit(string path)
     {
         _world.Tell($"Node {id}: a bit flips in {path}.");
-        IsHarmed = true;
+        (IsHarmed, HadFlippedBit) = (true, true);
         var before = AtomicFile.Read(Disk, path);
         Disk.Damage(path);
         var position = before.AsSpan().CommonPrefixLength(AtomicFile.Read(Disk, path));

@@ -118,6 +118,12 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
                 new(from, 2000, true, true, LeaderEpoch.None, LeaderEpoch.None),
                 mayFollow: true
             );
+            // A start does not check deleted batches. A read that passes a damaged one has the replica copied anew.
+            if (partition.Log.FenceReason is not null && process.Node.HadFlippedBit)
+            {
+                return;
+            }
+
             Assert.Equal(ErrorCode.None, read.Error);
             using var records = read.Records;
             var bytes = new ArrayBufferWriter<byte>();
