@@ -134,6 +134,9 @@ public interface IPartitionLog
     /// <summary>The bytes from an offset on, without the segment or the tail that it lies inside. Reads no file.</summary>
     internal long BytesFrom(Offset offset) => 0;
 
+    /// <summary>The same with the rest of that segment, as if its records had one size, or of the tail.</summary>
+    internal long EstimateBytesFrom(Offset offset) => BytesFrom(offset);
+
     /// <summary>The end of the segments from an offset on that are older than a time, or that so many bytes follow. −1 is without limit. May read files.</summary>
     /// <exception cref="IOException"/>
     internal Offset AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs) => from;

@@ -300,6 +300,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     long IPartitionLog.BytesFrom(Offset offset) => _search.BytesFrom(offset);
 
+    long IPartitionLog.EstimateBytesFrom(Offset offset) => _search.EstimateBytesFrom(offset);
+
     Offset IPartitionLog.AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs) => _search.AgedBelow(from, ageMs, newerBytes, nowMs);
 
     private async ValueTask SkipToAsync(Offset start, IReadOnlyList<ProducerSnapshotEntry>? producers)

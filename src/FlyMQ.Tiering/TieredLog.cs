@@ -58,8 +58,8 @@ internal sealed class TieredLog : IRemoteLog
     /// <summary>How long the oldest stable record has waited for its upload. Set by the leader's upkeep.</summary>
     public long LagMs { get; set; }
 
-    /// <summary>The bytes that wait for their upload, without a segment that is uploaded in part.</summary>
-    public long LagBytes => _config.Uploads ? Partition.Log.BytesFrom(_bounds.Next) : 0;
+    /// <summary>The bytes that wait for their upload. Those of a segment that is uploaded in part are estimated.</summary>
+    public long LagBytes => _config.Uploads ? Partition.Log.EstimateBytesFrom(_bounds.Next) : 0;
 
     public void Update(TierPointer pointer, TieringConfig config)
     {

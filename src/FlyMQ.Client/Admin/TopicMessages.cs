@@ -35,7 +35,7 @@ public sealed record TopicInfo(
     /// <summary>The size of its records in the bucket. Null unless the topic is tiered.</summary>
     public long? RemoteBytes { get; init; }
 
-    /// <summary>The bytes that wait for their upload, without segments that are uploaded in part.</summary>
+    /// <summary>The bytes that wait for their upload. Those of segments that are uploaded in part are estimated.</summary>
     public long? UploadLagBytes { get; init; }
 
     /// <summary>The time that the oldest committed record has waited for its upload.</summary>
@@ -71,7 +71,7 @@ public sealed record PartitionInfo(
     /// <summary>The offset after the last record in the bucket.</summary>
     public long? TieredEndOffset { get; init; }
 
-    /// <summary>The bytes that wait for their upload, without a segment that is uploaded in part.</summary>
+    /// <summary>The bytes that wait for their upload. Those of a segment that is uploaded in part are estimated.</summary>
     public long? UploadLagBytes { get; init; }
 
     /// <summary>The time that the oldest committed record has waited for its upload.</summary>

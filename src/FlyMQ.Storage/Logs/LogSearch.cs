@@ -25,6 +25,27 @@ internal sealed class LogSearch(LogState state, PartitionLogMetrics metrics, Tim
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.EstimateBytesFrom"/>
+    public long EstimateBytesFrom(Offset offset)
+    {
+        lock (state.Gate)
+        {
+            if (offset > state.TailStartOffset)
+            {
+                return state.BytesAppended - BytesBelow(offset);
+            }
+
+            var (bytes, segments) = (BytesFrom(offset), state.Segments);
+            for (var i = 0; i < segments.Length && segments[i].BaseOffset < offset; i++)
+            {
+                var end = state.EndOf(i);
+                bytes += offset < end ? (long)((double)segments[i].Size * (end - offset) / (end - segments[i].BaseOffset)) : 0;
+            }
+
+            return bytes;
+        }
+    }
+
     /// <inheritdoc cref="IPartitionLog.BytesFrom"/>
     public long BytesFrom(Offset offset)
     {

@@ -158,6 +158,27 @@ public sealed class TieredTopicTests
     }
 
     [Fact]
+    public async Task The_upload_lag_counts_the_rest_of_a_segment_that_is_uploaded_in_part()
+    {
+        await using var broker = await TieredBroker.StartAsync();
+        await using var client = await broker.ConnectAsync();
+        await client.CreateAsync(Topic, 1, ("remote.storage.enable", "true"));
+        await client.AppendAsync(Topic, Batches.Of("a"));
+        var (log, tiered) = (broker.PartitionOf(Topic).Log, broker.Broker.Tiering!.Tiers.Logs().Single());
+        await TieredBroker.UntilAsync(() => tiered.Bounds.End.Value == 1, "the upload");
+        Assert.Equal(0, tiered.LagBytes);
+
+        broker.Store.IsAway = true;
+        await client.AppendAsync(Topic, Batches.Of("b"));
+        await client.AppendAsync(Topic, Batches.Of("c"));
+
+        Assert.Equal(2 * Batches.Of("a").Length, tiered.LagBytes);
+        log.EndSegment();
+        await TieredBroker.UntilAsync(() => log.TailStartOffset.Value == 3, "the segment");
+        Assert.Equal(2 * Batches.Of("a").Length, tiered.LagBytes);
+    }
+
+    [Fact]
     public async Task In_an_outage_producers_go_on_files_stay_and_old_reads_get_a_storage_error()
     {
         await using var broker = await TieredBroker.StartAsync();

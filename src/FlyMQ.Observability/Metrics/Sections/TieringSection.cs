@@ -14,7 +14,7 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
     private static readonly MetricFamily LagBytes = new(
         "flymq_tiering_upload_lag_bytes",
         MetricType.Gauge,
-        "Bytes of the whole segments that wait for their upload",
+        "Bytes that wait for their upload",
         "topic"
     );
     private static readonly MetricFamily LagSeconds = new(
