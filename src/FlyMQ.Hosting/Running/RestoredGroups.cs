@@ -28,6 +28,7 @@ internal sealed class RestoredGroups
     public RestoredGroups(ClusterImage catalog, Dictionary<int, ImmutableArray<SavedGroup>> saved)
     {
         var shards = catalog.TopicOrNull(TopicNames.ConsumerOffsets)?.Partitions.Length ?? 0;
+        MissingShards = [.. Enumerable.Range(0, shards).Except(saved.Keys)];
         _groups =
         [
             .. from shard in saved
@@ -40,6 +41,9 @@ internal sealed class RestoredGroups
     }
 
     public int Count => _groups.Count;
+
+    /// <summary>A coordinator saves a shard without groups too, so these were never saved, or their objects are lost.</summary>
+    public ImmutableArray<int> MissingShards { get; }
 
     /// <summary>All is durable when it returns.</summary>
     /// <param name="image">The restored cluster's.</param>

@@ -140,6 +140,14 @@ internal static class RestoreCommand
             }
         }
 
+        if (restore.Groups.MissingShards is [_, ..] shards)
+        {
+            output.Error.WriteLine(
+                $"warning: The bucket lacks the offsets in these partitions of __consumer_offsets: {string.Join(", ", shards)}. "
+                    + "Their groups, if there were any, come back without offsets."
+            );
+        }
+
         text.WriteLine();
         List("Not tiered, so they come back empty", topic => topic.Pointers.IsEmpty);
         List("They get fewer replicas than they had", topic =>

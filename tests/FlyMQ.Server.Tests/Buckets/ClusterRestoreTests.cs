@@ -98,7 +98,7 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Offsets_are_saved_only_after_a_change_and_the_sweep_keeps_the_newest_of_each_shard()
+    public async Task Offsets_are_saved_only_after_a_change_and_the_sweep_keeps_the_newest_of_each_shard_whose_loss_a_restore_names()
     {
         await using var node = await new TieredNode(_store).StartAsync();
         await node.Client.CreateAsync(Topic, 1, TieredNode.Tiered);
@@ -118,6 +118,13 @@ public sealed class ClusterRestoreTests : IDisposable
         Assert.InRange(objects.Length, 5, 6);
         await node.SweepAsync();
         Assert.Equal(objects.GroupBy(Path.GetDirectoryName).Select(shard => shard.Last()), _store.KeysWith("/groups/"));
+
+        await node.EndAsync();
+        await using var whole = new TieredNode(_store);
+        await using var lacking = new TieredNode(_store);
+        Assert.DoesNotContain("warning", (await whole.RestoreAsync()).Text, StringComparison.Ordinal);
+        Array.ForEach(_store.KeysWith("/groups/1/"), key => _store.Objects.TryRemove(key, out _));
+        Assert.Contains("of __consumer_offsets: 1.", (await lacking.RestoreAsync()).Text, StringComparison.Ordinal);
 
         async Task<long?> SavedAsync() =>
             (await (await RestoreSource.OpenAsync(_store, "records", TieredNode.Prefix, default)).GroupsAsync())
