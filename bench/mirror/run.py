@@ -110,21 +110,29 @@ class Broker:
         return self._answers.read(struct.unpack(">i", self._answers.read(4))[0])[4:]
 
 
+def copy(source: Broker, target: Broker) -> tuple[float, float]:
+    """Returns MB/s, and the target's CPU seconds for a record."""
+    count = source.records("full", PARTITIONS) or 0
+    target.mirror(source, "full")
+    target.await_records("full", PARTITIONS, 1)
+    began, cpu, first = time.perf_counter(), target.cpu_seconds(), target.records("full", PARTITIONS) or 0
+    target.await_records("full", PARTITIONS, count)
+    rate = (count - first) * RECORD_BYTES / 1e6 / (time.perf_counter() - began)
+    return rate, (target.cpu_seconds() - cpu) / (count - first)
+
+
 def measure_first_copy(source: Broker, target: Broker, seconds: float) -> None:
     cpu = target.cpu_seconds()
     local = float(subprocess.check_output(target.load("local", seconds, "--warmup", "1")).split()[2])
     local_cpu = (target.cpu_seconds() - cpu) / (target.records("local", PARTITIONS) or 1)
     target.call("DELETE", "topics/local")
     subprocess.check_output(source.load("full", seconds, "--warmup", "1"))
-    count = source.records("full", PARTITIONS) or 0
-    target.mirror(source, "full")
-    target.await_records("full", PARTITIONS, 1)
-    began, cpu, first = time.perf_counter(), target.cpu_seconds(), target.records("full", PARTITIONS) or 0
-    target.await_records("full", PARTITIONS, count)
-    copied = (count - first) * RECORD_BYTES / 1e6 / (time.perf_counter() - began)
-    copied_cpu = (target.cpu_seconds() - cpu) / (count - first)
-    print(f"first copy: {copied:,.0f} MB/s, {copied / local:.2f} of a local producer's {local:,.0f} MB/s")
-    print(f"the target's CPU time for a record: {1e6 * copied_cpu:.2f} µs copied, {1e6 * local_cpu:.2f} µs produced")
+    print(f"a local producer: {local:,.0f} MB/s, {1e6 * local_cpu:.2f} µs of CPU time for a record")
+    # The source has written past its page cache, and the first copy fills that.
+    for origin in ("disk", "page cache"):
+        with Broker(CORES[0]) as empty:
+            rate, cpu = copy(source, empty)
+        print(f"first copy from the source's {origin}: {rate:,.0f} MB/s ({rate / local:.2f}), {1e6 * cpu:.2f} µs")
 
 
 def measure_lag(source: Broker, target: Broker, seconds: float) -> None:
