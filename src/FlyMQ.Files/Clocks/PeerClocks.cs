@@ -33,9 +33,13 @@ internal sealed class PeerClocks
         }
 
         var near = new TimeOfDay(Near(own.EarliestMs), Near(own.LatestMs));
-        return _origins.Count > 1
-            ? near
-            : new(Math.Min(own.EarliestMs, near.EarliestMs), Math.Max(own.LatestMs, near.LatestMs));
+        if (_origins.Count == 1)
+        {
+            return new(Math.Min(own.EarliestMs, near.EarliestMs), Math.Max(own.LatestMs, near.LatestMs));
+        }
+
+        // An outvoted bound misses the other by the delay of a heartbeat, which is no doubt.
+        return near.LatestMs - near.EarliestMs <= SteadyClock.ToleranceMs ? TimeOfDay.Exactly(near.LatestMs) : near;
 
         long Near(long ms)
         {

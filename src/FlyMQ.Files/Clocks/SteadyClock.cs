@@ -10,7 +10,7 @@ internal sealed class SteadyClock : TimeProvider
     public const long ProbationMs = 10 * 60_000;
 
     /// <summary>Smaller steps are believed at once.</summary>
-    private const long ToleranceMs = 5000;
+    public const long ToleranceMs = 5000;
 
     private readonly TimeProvider _system;
     private readonly long _started;

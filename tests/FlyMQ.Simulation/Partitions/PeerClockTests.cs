@@ -36,6 +36,26 @@ public sealed class PeerClockTests
         Assert.Equal(new TimeOfDay(NowMs + (earliest * DayMs), NowMs + (latest * DayMs)), clock.Read());
     }
 
+    [Theory]
+    [InlineData(30, 3)]
+    [InlineData(30, -3)]
+    [InlineData(-30, 3)]
+    [InlineData(-30, -3)]
+    public void Two_clocks_that_confirm_a_correction_leave_no_doubt(int wrongDays, int othersAheadMs)
+    {
+        var shown = new JumpingClock(_time);
+        shown.SetAhead(TimeSpan.FromDays(wrongDays));
+        var clock = new SteadyClock(shown);
+        shown.SetAhead(TimeSpan.Zero);
+        Assert.False(clock.Read().IsSure);
+
+        _ = clock.Hear(2, TimeOfDay.Exactly(NowMs + othersAheadMs));
+        _ = clock.Hear(3, TimeOfDay.Exactly(NowMs + othersAheadMs));
+
+        Assert.True(clock.Read().IsSure);
+        Assert.InRange(clock.Read().LatestMs, NowMs - 3, NowMs + 3);
+    }
+
     [Fact]
     public void Nothing_is_old_until_another_node_is_heard()
     {
