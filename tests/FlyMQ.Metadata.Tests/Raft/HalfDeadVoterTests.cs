@@ -168,6 +168,25 @@ public sealed class HalfDeadVoterTests : IAsyncDisposable
         Assert.Equal(["first", "later"], await _cluster.AgreedKeysAsync());
     }
 
+    // The engine steps down only when each round that it has queued for a follower has timed out. Held ones never do.
+    [Fact]
+    public async Task A_leader_that_can_call_nobody_is_replaced_before_its_rounds_have_timed_out()
+    {
+        var (leader, a, b) = await FormAsync();
+        _cluster.Network.Rule = m =>
+            m.From != leader ? Fate.Deliver
+            : m.Api == NodeApi.AppendEntries ? Fate.Hold
+            : Fate.Swallow;
+
+        await UntilAsync(() => _cluster[a].LeaderId == a || _cluster[b].LeaderId == b);
+
+        await _cluster.SetAsync(a, "first");
+        Assert.True(_cluster.LogOf(leader).Has("it can call neither of the other voters"));
+        await StaysAsync(b);
+        _cluster.Network.Rule = _ => Fate.Deliver;
+        Assert.Equal(["first", "later"], await _cluster.AgreedKeysAsync());
+    }
+
     // The roles are 0 for the leader, and 1 and 2 for its followers. "10" cuts the calls of 1 to 0.
     [Theory, InlineData("10"), InlineData("01"), InlineData("12"), InlineData("10 01")]
     [InlineData("10 12"), InlineData("01 21"), InlineData("01 12 20")]

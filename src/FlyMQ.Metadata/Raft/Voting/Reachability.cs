@@ -15,10 +15,12 @@ internal sealed class Reachability(VoterParts parts)
 
     private readonly ConcurrentDictionary<int, (int Failures, bool IsVoter)> _calls = new();
 
+    /// <summary>This node can call neither of the other voters.</summary>
+    public bool CallsNobody => parts.Options.OtherVoters.All(IsLost);
+
     /// <summary>This node cannot call the one, and can call the third voter. It is better off with that one.</summary>
     public bool Avoids(int node) =>
-        _calls.GetValueOrDefault(node).Failures >= FailuresOfLoss
-        && parts.Options.OtherVoters.Any(third => third != node && CanCall(third));
+        IsLost(node) && parts.Options.OtherVoters.Any(third => third != node && CanCall(third));
 
     /// <summary>The node has answered the last call, as a voter.</summary>
     public bool CanCall(int node) => _calls.GetValueOrDefault(node).IsVoter;
@@ -27,6 +29,8 @@ internal sealed class Reachability(VoterParts parts)
     /// <param name="mayCall">False while this process may be a double, which must not be taken for the node.</param>
     public Task RunAsync(Func<bool> mayCall) =>
         Task.WhenAll(parts.Options.OtherVoters.Select(node => KeepCallingAsync(node, mayCall)));
+
+    private bool IsLost(int node) => _calls.GetValueOrDefault(node).Failures >= FailuresOfLoss;
 
     private async Task KeepCallingAsync(int node, Func<bool> mayCall)
     {

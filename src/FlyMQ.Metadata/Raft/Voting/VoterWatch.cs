@@ -52,7 +52,7 @@ internal sealed class VoterWatch(VoterParts parts, RaftEngine engine)
         {
             var write = parts.Log.PresentWrite;
             (_stalledTicks, seen) = (write != 0 && write == seen ? _stalledTicks + 1 : 0, write);
-            var reason = _resignation.ReasonAt(Stall, IsAsked, first.Pace, second.Pace);
+            var reason = _resignation.ReasonAt(Stall, IsAsked, Reachability.CallsNobody, first.Pace, second.Pace);
             if (engine.HoldsLead)
             {
                 NoteLeader(parts.Options.NodeId);
