@@ -19,11 +19,18 @@ internal sealed class ResourceCheck(FeatureScene scene) : IFeatureCheck
 
     private readonly PeriodicTimer _timer = new(Interval);
     private readonly List<long[]> _samples = [];
+    private readonly HashSet<int> _processes = [];
     private Task _sampling = Task.CompletedTask;
 
     public string Summary =>
         "the largest node, as medians of each sixth of the run: "
-        + string.Join("; ", Names.Select((name, kind) => $"{name} {string.Join(' ', MediansOf(kind))}"));
+        + string.Join("; ", Names.Select((name, kind) => $"{name} {string.Join(' ', MediansOf(kind))}"))
+        + (CanShowGrowth ? "" : " (too short for a check of growth, or with restarts)");
+
+    // A restart hides a leak. And a replaced node has each segment that it copies open, until that has been idle for
+    // minutes, so its handles grow with the topics that keep everything.
+    private bool CanShowGrowth =>
+        _samples.Count * Interval > ShortestForGrowth && _processes.Count == ClusterUnderTest.Ids.Count;
 
     public Task StartAsync()
     {
@@ -39,7 +46,7 @@ internal sealed class ResourceCheck(FeatureScene scene) : IFeatureCheck
             scene.Load.Report(Wrong.Growth, $"at most {NodeMebibytes} MiB", $"{peak}");
         }
 
-        foreach (var (kind, name) in Names.Index().Where(_ => _samples.Count * Interval > ShortestForGrowth))
+        foreach (var (kind, name) in Names.Index().Where(_ => CanShowGrowth))
         {
             if (MediansOf(kind) is [_, var early, .., var last] && last > early * MostGrowth)
             {
@@ -88,7 +95,9 @@ internal sealed class ResourceCheck(FeatureScene scene) : IFeatureCheck
     {
         do
         {
-            var nodes = ClusterUnderTest.Ids.Select(id => Read(scene.Cluster[id].ProcessId)).OfType<long[]>().ToList();
+            var processes = ClusterUnderTest.Ids.Select(id => scene.Cluster[id].ProcessId).ToList();
+            _processes.UnionWith(processes);
+            var nodes = processes.Select(Read).OfType<long[]>().ToList();
             if (nodes.Count > 0)
             {
                 _samples.Add([.. Names.Select((_, kind) => nodes.Max(node => node[kind]))]);
