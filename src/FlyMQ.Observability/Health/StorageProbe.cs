@@ -4,7 +4,7 @@ using FlyMQ.Files;
 namespace FlyMQ.Observability.Health;
 
 /// <summary>
-/// Writes a page to the data folder every few seconds, flushes it and takes the time, on a thread of its own: a disk that hangs holds nobody else.
+/// Writes a page to the data folder at each interval, flushes it and takes the time, on a thread of its own: a disk that hangs holds nobody else.
 /// </summary>
 internal sealed class StorageProbe : IDisposable
 {
