@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the benchmarks of docs/benchmarks.md on the build in dist/, one after the other, in about an hour.
+# Runs the benchmarks of docs/benchmarks.md on the build in dist/, one after the other, in about 75 minutes.
 #   bench/release.sh [PART ...]    prints each part's results, and keeps them in artifacts/bench/release
 # The machine must be idle. Besides what each part's own script needs, "tiering" needs minio on the PATH.
 set -uo pipefail
