@@ -551,6 +551,7 @@ public sealed class LogStore : ILogStore
         Journal.Dispose();
         _settler.Dispose();
         Cleaner.Dispose();
+        _chunks.Close();
         _room.EndWaits();
     }
 

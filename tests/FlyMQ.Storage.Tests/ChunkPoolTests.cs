@@ -193,7 +193,7 @@ public sealed class ChunkPoolTests
 
     private static unsafe long AddressOf(Chunk chunk) => (long)chunk.Pin().Pointer;
 
-    private static bool ProcessHas(byte[] bytes, long address)
+    internal static bool ProcessHas(byte[] bytes, long address)
     {
         using var memory = File.OpenHandle("/proc/self/mem");
         var found = new byte[bytes.Length];

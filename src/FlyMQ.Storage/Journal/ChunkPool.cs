@@ -25,6 +25,7 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     // The kept bytes that nobody has needed since the last look.
     private long _unusedBytes;
     private long _bytesOut;
+    private bool _isClosed;
 
     /// <summary>True if new chunks of a busy pool lie in huge pages, two in each. See <see cref="HugePage"/> for the reason.</summary>
     public bool UsesHugePages { get; init; }
@@ -66,6 +67,17 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     /// <summary>Frees the chunks that are kept.</summary>
     public void Trim() => FreeOldest(long.MaxValue);
 
+    /// <summary>Frees the chunks that are kept, and each that comes back later. The garbage collector frees none of them.</summary>
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+        }
+
+        Trim();
+    }
+
     /// <summary>Frees the chunks that nobody has needed since the last call.</summary>
     public void TrimUnused()
     {
@@ -101,7 +113,7 @@ internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
     {
         lock (_lock)
         {
-            if (_keptBytes + chunk.Size > maxKeptBytes)
+            if (_isClosed || _keptBytes + chunk.Size > maxKeptBytes)
             {
                 return false;
             }

@@ -322,7 +322,8 @@ internal sealed class Journal : IDisposable
         Volatile.Write(ref _flushedSequence, round.LastSequence);
         CompleteWaiting(round);
         var beganFile = round.Ranges.Exists(static range => range.FilePosition == 0);
-        Release(round);
+        ReleaseChunks(round);
+        round.Clear();
         if (beganFile && NeedsCheckpoint)
         {
             HalfFull?.Invoke();
@@ -439,10 +440,12 @@ internal sealed class Journal : IDisposable
         {
             // They wait for a round that found no room on the disk.
             _waits.Fail("The journal was closed before it was flushed.");
+            ReleaseChunks(_writing);
+            ReleaseChunks(_builder.Filling);
+            _builder.Dispose();
         }
 
         _files.Dispose();
-        _builder.Dispose();
         _work.Dispose();
     }
 
@@ -468,7 +471,7 @@ internal sealed class Journal : IDisposable
         }
     }
 
-    private static void Release(FlushRound round)
+    private static void ReleaseChunks(FlushRound round)
     {
         foreach (var range in round.Ranges)
         {
@@ -478,7 +481,7 @@ internal sealed class Journal : IDisposable
             }
         }
 
-        round.Clear();
+        round.Ranges.Clear();
     }
 
     private void Fail(Exception e)
