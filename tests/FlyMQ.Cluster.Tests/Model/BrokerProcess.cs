@@ -142,6 +142,7 @@ internal sealed class BrokerProcess : Actor
         World.Tell($"Node {Machine} {how}.");
         End(closesConnections: !losesPower);
         Cluster.Processes.Remove(this);
+        Logs.GiveBackMemory();
         if (losesPower)
         {
             Disk.LosePower();

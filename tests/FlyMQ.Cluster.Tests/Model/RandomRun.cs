@@ -70,6 +70,12 @@ internal sealed class RandomRun
 
     public void Go()
     {
+        Run();
+        _cluster.Processes.ForEach(process => process.Logs.GiveBackMemory());
+    }
+
+    private void Run()
+    {
         (World.SlowShare, World.LostShare) = (World.Any(0, 0.0005, 0.003), World.Any(0, 0.0003, 0.002));
         (_cluster.Quorum.NeedsMajority, _cluster.ReadBytes) = (World.Chance(0.5), World.Any(600, int.MaxValue));
         _cluster.DownMs = () => World.Random.Next(World.Any(50, 800, 3000));

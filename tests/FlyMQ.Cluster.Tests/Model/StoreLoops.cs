@@ -54,6 +54,9 @@ internal sealed class StoreLoops(BrokerProcess process)
         Store.DisposeAsync().Done();
     }
 
+    /// <summary>A store that is abandoned would keep its native memory, which takes gigabytes in thousands of runs.</summary>
+    public void GiveBackMemory() => Store?.GiveBackMemory();
+
     private IEnumerable<Wait> OpenAndSettle()
     {
         var (disk, clock, log) = (process.Disk, process.Clock, process.Log);
