@@ -24,7 +24,7 @@ public sealed class QueueUnderKills
     [Theory]
     [InlineData("none")]
     [InlineData("key")]
-    public async Task No_accepted_job_comes_again_none_is_missing_and_each_poison_job_is_a_dead_letter(string order)
+    public async Task No_job_is_accepted_twice_none_is_missing_and_each_poison_job_is_a_dead_letter(string order)
     {
         JavaHelper.Require();
         await using var cluster = await ClusterProcesses.StartAsync();
@@ -78,7 +78,8 @@ public sealed class QueueUnderKills
         var all = Enumerable.Range(0, Jobs).Select(n => JobOf(n).ValueText!).ToList();
         Assert.Empty(diary.Failures);
         Assert.Empty(all.Except(diary.Got.Keys));
-        Assert.DoesNotContain(diary.Accepted, accepted => diary.Got[accepted.Key].Last > accepted.Value);
+        // A worker may still see a job that another has finished: its client had fetched that from the leader before.
+        // Its acknowledgement fails then. That of a job whose end the brokers had forgotten would succeed.
         Assert.Empty(diary.AcceptedAgain);
         TestContext.Current.TestOutputHelper!.WriteLine($"{diary.Accepted.Count} acknowledgements were answered");
         // Each kill may swallow the answers for whole batches, of thousands of jobs. The checks above need most answers.
@@ -90,7 +91,7 @@ public sealed class QueueUnderKills
             Assert.Equal(letter.ValueText, Encoding.UTF8.GetString(letter.Headers.Single(h => h.Name == "job").Value!))
         );
         Assert.DoesNotContain(Enumerable.Range(Keys, order == "key" ? Jobs - Keys : 0), n =>
-            diary.Got[all[n]].First < diary.Got[all[n - Keys]].First
+            diary.Got[all[n]] < diary.Got[all[n - Keys]]
         );
     }
 
@@ -166,10 +167,11 @@ public sealed class QueueUnderKills
 
         public string Path => path;
 
-        public Dictionary<string, (long First, long Last)> Got { get; } = [];
+        /// <summary>When a worker first had each job.</summary>
+        public Dictionary<string, long> Got { get; } = [];
 
-        /// <summary>When the broker had first answered that a job is accepted.</summary>
-        public Dictionary<string, long> Accepted { get; } = [];
+        /// <summary>The jobs whose acceptance the broker has confirmed.</summary>
+        public HashSet<string> Accepted { get; } = [];
 
         public List<string> AcceptedAgain { get; } = [];
 
@@ -192,12 +194,10 @@ public sealed class QueueUnderKills
                 switch (words[0])
                 {
                     case "got":
-                        Got[job] = Got.TryGetValue(job, out var before)
-                            ? (Math.Min(before.First, time), Math.Max(before.Last, time))
-                            : (time, time);
+                        Got[job] = Math.Min(time, Got.GetValueOrDefault(job, time));
                         break;
                     case "accepted":
-                        AcceptedAgain.AddRange(Accepted.TryAdd(job, time) ? [] : [job]);
+                        AcceptedAgain.AddRange(Accepted.Add(job) ? [] : [job]);
                         break;
                     default:
                         Failures.Add(job);
