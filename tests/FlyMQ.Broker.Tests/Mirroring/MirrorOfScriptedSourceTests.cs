@@ -38,6 +38,8 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         _source.Log = new(At(start + 3, "a"), At(start + 9, "b")) { Start = start };
         await _target.MirrorAsync(_source);
         await _target.ReachesAsync(start + 10);
+        // The next cursor may have no proof, and would not follow the start then.
+        await UntilAsync(() => _target.Partition.View.LogStartOffset.Value == start, "the start");
         await _target.SettledAsync(_target.Partition.Id.TopicId);
         await _target.BeginNewLifeAsync();
         _source.Log = _source.Log with { Batches = [At(start + 20, "c"), At(far, "d")] };

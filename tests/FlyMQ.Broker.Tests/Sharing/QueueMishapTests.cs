@@ -111,6 +111,11 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await own.Broker.Partitions.Find(scene.Topic, 0)!.DeleteRecordsAsync(new Records.Offset(2));
         await worker.AcknowledgeAsync(Accept, 1);
 
+        // Counts wait in the window until the leader has heard of the group from its coordinator.
+        await Until.TrueAsync(
+            () => Task.FromResult(own.Broker.Sharing.LabelOf(scene.Group) is not null),
+            "the group's label"
+        );
         var counters = own.Broker.Sharing.Outcomes.Collect(own.Broker.Sharing.Shares.All);
         Assert.Equal(1, Assert.Single(counters).Value[Partitions.Sharing.ShareEvent.Deleted]);
     }
