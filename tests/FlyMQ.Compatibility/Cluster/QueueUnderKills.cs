@@ -78,6 +78,9 @@ public sealed class QueueUnderKills
         var all = Enumerable.Range(0, Jobs).Select(n => JobOf(n).ValueText!).ToList();
         Assert.Empty(diary.Failures);
         Assert.Empty(all.Except(diary.Got.Keys));
+        // A job that is in the topic twice would be accepted twice, by no fault of the queue.
+        var ends = await Task.WhenAll(Enumerable.Range(0, Partitions).Select(p => client.LatestOffsetAsync(Topic, p)));
+        Assert.Equal(Jobs, ends.Sum());
         // A worker may still see a job that another has finished: its client had fetched that from the leader before.
         // Its acknowledgement fails then. That of a job whose end the brokers had forgotten would succeed.
         Assert.Empty(diary.AcceptedAgain);
@@ -170,8 +173,8 @@ public sealed class QueueUnderKills
         /// <summary>When a worker first had each job.</summary>
         public Dictionary<string, long> Got { get; } = [];
 
-        /// <summary>The jobs whose acceptance the broker has confirmed.</summary>
-        public HashSet<string> Accepted { get; } = [];
+        /// <summary>When the broker had first answered that a job is accepted.</summary>
+        public Dictionary<string, long> Accepted { get; } = [];
 
         public List<string> AcceptedAgain { get; } = [];
 
@@ -197,7 +200,7 @@ public sealed class QueueUnderKills
                         Got[job] = Math.Min(time, Got.GetValueOrDefault(job, time));
                         break;
                     case "accepted":
-                        AcceptedAgain.AddRange(Accepted.Add(job) ? [] : [job]);
+                        AcceptedAgain.AddRange(Accepted.TryAdd(job, time) ? [] : [$"{job}: {Accepted[job]}, {time}"]);
                         break;
                     default:
                         Failures.Add(job);
