@@ -753,7 +753,7 @@ public sealed partial class Partition : ILogListener
         }
 
         var (header, origin) = (verdict.Header, options.Origin);
-        var judged = producers.Judge(header, origin, options.Connection, nowMs);
+        var judged = producers.Judge(header, origin, options.Connection, nowMs, mayHaveOvertaken: origin == AppendOrigin.Client && header.BaseSequence > 0 && _leader!.IsNew);
         if (judged.IsDuplicate)
         {
             return Duplicate(judged, hasAppendTime: appendTimeMs >= 0);

@@ -10,10 +10,14 @@ namespace FlyMQ.Partitions.Leader;
 /// </summary>
 internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 {
+    /// <summary>Clients may write to a former leader until they renew their metadata, by default for five minutes.</summary>
+    private const long StaleMetadataMs = 300_000;
+
     private readonly PendingAcks _acks = partition.NewPendingAcks();
     private PendingAcks? _flushes;
     private PendingAcks? _deletions;
     private LeaderEpoch _epoch;
+    private long _epochBeganAtMs;
 
     /// <summary>Null unless there are other replicas.</summary>
     public InSyncReplicas? Isr { get; private set; }
@@ -29,6 +33,10 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 
     /// <summary>Under the lock. A record that only this replica has would be lost in the coming change of leader.</summary>
     public bool HandsOver => Isr is { } isr && (partition.IsLeaving || isr.ExpectsHandover) && !isr.IsBelow(MinInSync);
+
+    /// <summary>Under the lock. A client's batch may have overtaken one that went to a former leader.</summary>
+    public bool IsNew =>
+        partition.IsReplicated && _epoch.Value > 0 && partition.MonotonicMs() - _epochBeganAtMs < StaleMetadataMs;
 
     /// <summary>The requests that wait for the high watermark.</summary>
     public int Waiters => _acks.Count;
@@ -49,10 +57,8 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
     /// <param name="assignment">Null for an only replica.</param>
     public void BeginEpoch(LeaderEpoch epoch, ReplicaAssignment? assignment)
     {
-        (_epoch, IsSuspended) = (epoch, false);
-        Isr = assignment is null
-            ? null
-            : new InSyncReplicas(assignment, partition.Log.EndOffset, partition.MonotonicMs());
+        (_epoch, _epochBeganAtMs, IsSuspended) = (epoch, partition.MonotonicMs(), false);
+        Isr = assignment is null ? null : new InSyncReplicas(assignment, partition.Log.EndOffset, _epochBeganAtMs);
     }
 
     /// <summary>Under the lock. The offset that the high watermark may rise to.</summary>

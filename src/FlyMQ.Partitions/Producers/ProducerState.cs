@@ -94,6 +94,10 @@ internal sealed class ProducerState(long producerId)
     /// <param name="nowMs">A refusal counts like an append here. If the producer expired now, its next batch in flight would be taken for its first.</param>
     public void Await(AwaitedBatch? refused, long nowMs) => (_awaited, LastAppendMs) = (refused, nowMs);
 
+    /// <summary>Takes an epoch's next batch for one that a former leader has refused, unless it is awaited already.</summary>
+    public void AwaitOvertaken(short epoch, long connection) =>
+        _awaited = AwaitedIn(epoch) ?? new AwaitedBatch(epoch, epoch == Epoch ? NextSequence : 0, ErrorCode.NotLeaderOrFollower, connection);
+
     public void LeaveTransaction() => CurrentTransactionFirstOffset = new Offset(-1);
 
     public void SilentSince(long timeMs) => LastAppendMs = timeMs;

@@ -143,13 +143,15 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
         }
     }
 
-    public ProducerVerdict Judge(in RecordBatchHeader batch, AppendOrigin origin, long connection, long nowMs)
+    /// <param name="mayHaveOvertaken">Another node may have refused the batch before this one. Then a gap counts only when the batch comes for the second time.</param>
+    public ProducerVerdict Judge(in RecordBatchHeader batch, AppendOrigin origin, long connection, long nowMs, bool mayHaveOvertaken)
     {
         Expire(nowMs);
         // Unknown producers may begin anywhere: their records may have been deleted by retention (KIP-360).
         if (!batch.HasProducerId || !_states.TryGetValue(batch.ProducerId, out var state))
         {
-            return ProducerVerdict.Accept;
+            // Refuse notes the producer, and then lets it begin with this batch or an earlier one.
+            return batch.HasProducerId && mayHaveOvertaken ? ProducerVerdict.MayHaveOvertaken : ProducerVerdict.Accept;
         }
 
         if (origin != AppendOrigin.Client)
@@ -158,6 +160,11 @@ internal sealed partial class ProducerStates(ProducerOptions options, ProducerRo
         }
 
         var verdict = state.Judge(batch);
+        if (verdict.Error == ErrorCode.OutOfOrderSequenceNumber && mayHaveOvertaken)
+        {
+            state.AwaitOvertaken(batch.ProducerEpoch, connection);
+        }
+
         if (verdict.Error != ErrorCode.OutOfOrderSequenceNumber || state.AwaitedIn(batch.ProducerEpoch) is not { } awaited || awaited.IsAbandoned(connection))
         {
             return verdict;

@@ -8,6 +8,9 @@ internal readonly record struct ProducerVerdict(ErrorCode Error, string? Message
 {
     public static readonly ProducerVerdict Accept;
 
+    public static readonly ProducerVerdict MayHaveOvertaken =
+        Reject(ErrorCode.NotLeaderOrFollower, "The partition has a new leader, which lacks this producer's earlier batches. They have to be sent again first.");
+
     /// <summary>Set with DUPLICATE_SEQUENCE_NUMBER. The batch's first copy lies somewhere below this offset.</summary>
     public Offset? StoredBelow { get; private init; }
 
