@@ -54,6 +54,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
         foreach (var (group, asked) in fetched.Zip(wanted[true]))
         {
             Hide(group, isListed: asked.Topics is null, context);
+            group.ErrorCode = ForClient(group.ErrorCode, request, context);
         }
 
         return new OffsetFetchResponse { Groups = [.. fetched, .. wanted[false].Select(g => Failed(g, ErrorCode.GroupAuthorizationFailed))] };
@@ -108,7 +109,7 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
 
         return new OffsetFetchResponse
         {
-            ErrorCode = fetched.ErrorCode,
+            ErrorCode = ForClient(fetched.ErrorCode, request, context),
             Topics =
             [
                 .. fetched.Topics.Select(t => new OffsetFetchResponse.OffsetFetchResponseTopic
@@ -165,6 +166,18 @@ internal sealed class OffsetFetchHandler(GroupCoordinator groups, IMetadataQuoru
             }
         }
     }
+
+    /// <summary>
+    /// After NOT_COORDINATOR, a consumer of librdkafka does not ask again, and never reads its new partitions (its issue 5586).
+    /// KAFKA_STORAGE_ERROR is the only error after which it finds the coordinator and also asks again.
+    /// Its admin client would show that error to the user. Unlike a consumer, that asks for no stable offsets by default.
+    /// </summary>
+    private static ErrorCode ForClient(ErrorCode error, OffsetFetchRequest request, RequestContext context) =>
+        error == ErrorCode.NotCoordinator && request.RequireStable && IsLibrdkafka(context.Client.SoftwareName) ? ErrorCode.KafkaStorageError : error;
+
+    // Its bindings may give names of their own.
+    private static bool IsLibrdkafka(string software) =>
+        software.Contains("rdkafka", StringComparison.Ordinal) || software.StartsWith("confluent-kafka-", StringComparison.Ordinal) || software == "karafka";
 
     /// <summary>Decides whether the group's error is also copied to each partition in the answer.</summary>
     private static bool GivesErrorToPartitions(ErrorCode error, short version) => error switch
