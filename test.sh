@@ -145,7 +145,8 @@ run() {
   { time timeout --foreground "$limit" "$(binary_of "$1")" -noColor -diagnostics -longRunning 300 -result-xml "$logs/$name.xml" "${options[@]}" > "$log" 2>&1; } 2> "$logs/$name.time"
   local status=$?
   # A run that ended without a summary (a crash) counts as one failure.
-  grep -E '^ +[^ ]+ +Total: [0-9]+' "$log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
+  # The summaries of tests that run themselves again in a namespace are indented further.
+  grep -E '^ {3}[^ ]+ +Total: [0-9]+' "$log" > "$results/$name.sum" || echo "$name Total: 1, Errors: 1, Failed: 0, Skipped: 0, Not Run: 0" > "$results/$name.sum"
   # xUnit's summary leaves out an exception that no thread caught. Only the exit code tells of it.
   [ $status -eq 0 ] || sed -i 's/Errors: 0, Failed: 0/Errors: 1, Failed: 0/' "$results/$name.sum"
   echo "== $name: $(sed -E 's/^ +//' "$results/$name.sum")"
