@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Compatibility.GameDay;
 using FlyMQ.Compatibility.Wire;
 
 namespace FlyMQ.Compatibility.Health;
@@ -8,7 +9,6 @@ namespace FlyMQ.Compatibility.Health;
 /// <summary>The health endpoint's answers about a real broker while a fault is injected.</summary>
 public sealed partial class HealthFaults
 {
-    private const long Ballast = 2L << 30;
     private const string Topic = "watched";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -103,33 +103,31 @@ public sealed partial class HealthFaults
     public async Task A_full_disk_is_unhealthy_and_ready_and_no_reason_to_restart_until_there_is_room_again()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        var free = new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
-        Assert.SkipWhen(free < 3 * Ballast, "Too little room for this test's ballast.");
-        var ballast = Path.Combine(Path.GetTempPath(), $"flymq-ballast-{Guid.NewGuid():n}");
-        try
+        // Other tests change the free space of the machine's own disk by gigabytes.
+        await using var disk = await PrivateDisk.MountAsync();
+        var ballast = Path.Combine(disk.FromOutside, "ballast");
+        await File.WriteAllBytesAsync(ballast, new byte[PrivateDisk.Megabytes / 2 << 20], Cancel);
+        await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
         {
-            await using (new FileStream(ballast, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, PreallocationSize = Ballast }))
+            Wrapper = disk.Enter,
+            FlyMQ = new Dictionary<string, string>
             {
-            }
+                ["data_dir"] = Path.Combine(disk.Folder, "data"),
+                ["storage.min_free_bytes"] = $"{PrivateDisk.Megabytes * 2 / 3}MiB",
+                ["storage.journal_file_bytes"] = "4MiB",
+                ["storage.journal_bytes"] = "8MiB",
+            },
+        });
+        await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
+        Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
+        Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
+        var health = await HealthAnswer.OfAsync(broker, "/health");
+        Assert.Equal(503, health!.Status);
+        Assert.Equal("unhealthy", (string?)health.Json()["status"]);
+        Assert.Equal("storage_full", (string?)health.Json()["checks"]!["storage"]!["reason"]);
 
-            var taken = free - new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
-            Assert.SkipWhen(taken < Ballast * 3 / 4, "This file system does not reserve what is allocated.");
-            await using var broker = await StartAsync(("storage.min_free_bytes", (free - (Ballast / 2)).ToString(CultureInfo.InvariantCulture)));
-            await HealthAnswer.UntilReasonAsync(broker, "storage", "storage_full");
-            Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/ready"));
-            Assert.Equal(new HealthAnswer(200, "OK"), await HealthAnswer.OfAsync(broker, "/live"));
-            var health = await HealthAnswer.OfAsync(broker, "/health");
-            Assert.Equal(503, health!.Status);
-            Assert.Equal("unhealthy", (string?)health.Json()["status"]);
-            Assert.Equal("storage_full", (string?)health.Json()["checks"]!["storage"]!["reason"]);
-
-            File.Delete(ballast);
-            await HealthAnswer.UntilOkAsync(broker, "/health");
-        }
-        finally
-        {
-            File.Delete(ballast);
-        }
+        File.Delete(ballast);
+        await HealthAnswer.UntilOkAsync(broker, "/health");
     }
 
     [Fact]

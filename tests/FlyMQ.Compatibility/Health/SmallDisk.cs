@@ -180,7 +180,7 @@ public sealed class SmallDisk
         SuiteEnvironment.OnlyFlyMQ();
         var unshare = Programs.Require("unshare");
         var mount = await ProgramRun.OfAsync(unshare, ["-m", "sh", "-c", "mount -t tmpfs -o size=1m flymq-test /tmp"]);
-        Assert.SkipUnless(mount.ExitCode == 0, "This user may not mount in a namespace of its own; HealthFaults fills the machine's own disk instead.");
+        Assert.SkipUnless(mount.ExitCode == 0, "This user may not mount in a namespace of its own.");
         return await BrokerProcess.StartAsync(new BrokerSettings
         {
             Wrapper = [unshare, "-m", "sh", "-c", Mount, "sh"],
