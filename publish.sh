@@ -25,7 +25,7 @@ if $ordered && [ "$here $target" != "linux-x64 linux-x64" ]; then
 fi
 
 missing=()
-command -v dotnet > /dev/null || missing+=("the .NET SDK 10 (https://dotnet.microsoft.com/download/dotnet/10.0)")
+command -v dotnet > /dev/null || missing+=("the .NET SDK 11 (https://dotnet.microsoft.com/download/dotnet/11.0)")
 command -v gcc > /dev/null || missing+=("gcc (apt-get install gcc)")
 echo '#include <zlib.h>' | gcc -E - > /dev/null 2>&1 || missing+=("zlib's headers (apt-get install zlib1g-dev)")
 ! $ordered || command -v kcat > /dev/null || missing+=("kcat (apt-get install kcat, or use --unordered)")
@@ -42,7 +42,7 @@ trap 'rm -rf "$out"' EXIT
 # Publishes the project $1 into $out. Further arguments go to MSBuild.
 publish() {
   # The SDK does not link again when only StripSymbols has changed.
-  rm -rf "src/$1/bin/Release/net10.0/$target/native"
+  rm -rf "src/$1/bin/Release/net11.0/$target/native"
   dotnet restore "src/$1" -p:FlyMQNative=true -v quiet
   dotnet publish "src/$1" --no-restore -c Release -r "$target" -p:FlyMQNative=true -p:CppCompilerAndLinker=gcc \
     -p:DebugType=none -p:GenerateDocumentationFile=false -o "$out" -v quiet -tl:off "${@:2}"
@@ -52,7 +52,7 @@ publish_ordered_broker() {
   publish FlyMQ.Server -p:StripSymbols=false
   echo "Running flymq on loopback, to see which methods it calls"
   dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off
-  eng/method-order/record.sh "$out/flymq" bench/FlyMQ.Load/bin/Release/net10.0/flymq-load.dll > "$out/order" || fail_to_order "the run has failed"
+  eng/method-order/record.sh "$out/flymq" bench/FlyMQ.Load/bin/Release/net11.0/flymq-load.dll > "$out/order" || fail_to_order "the run has failed"
   local count
   count=$(wc -l < "$out/order")
   echo "Compiling flymq with these $count methods first"

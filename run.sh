@@ -8,19 +8,19 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 
 if ! command -v dotnet > /dev/null; then
   cat >&2 <<'EOF'
-run.sh: the .NET SDK 10 is not installed ("dotnet" is not on the PATH).
-  Debian, Ubuntu:  apt-get install dotnet-sdk-10.0   (with Microsoft's package source where the distribution has none)
-  anywhere else:   https://dotnet.microsoft.com/download/dotnet/10.0
+run.sh: the .NET SDK 11 is not installed ("dotnet" is not on the PATH).
+  Debian, Ubuntu:  apt-get install dotnet-sdk-11.0   (with Microsoft's package source where the distribution has none)
+  anywhere else:   https://dotnet.microsoft.com/download/dotnet/11.0
 EOF
   exit 1
 fi
 if ! (cd "$root" && dotnet --version) > /dev/null 2>&1; then
-  echo "run.sh: the .NET SDK 10.0.100 or later of version 10 is needed; installed here:" >&2
+  echo "run.sh: the .NET SDK 11.0.100 or later of version 11 is needed; installed here:" >&2
   (cd / && dotnet --list-sdks | sed 's/^/  /') >&2
   exit 1
 fi
 
-binary=$root/src/FlyMQ.Server/bin/Release/net10.0/flymq
+binary=$root/src/FlyMQ.Server/bin/Release/net11.0/flymq
 stamp=$root/src/FlyMQ.Server/obj/run.stamp
 sources() { find "$root"/src "$root"/Directory.* "$root/global.json" \( -name bin -o -name obj \) -prune -o -type f "$@" -print; }
 # The stamp holds the names of the files that were built, so that one taken away is noticed, and is as old as the build's beginning.
@@ -35,7 +35,7 @@ if [ ! -x "$binary" ] || [ "$(cat "$stamp" 2> /dev/null)" != "$names" ] || [ -n 
       | sed -uE 's|^  (FlyMQ[A-Za-z.]*) -> .*|  built \1|; /^  (Restored |All projects are up-to-date|[0-9]+ of [0-9]+ projects are up-to-date)/d' >&2
   done
   # Beside the broker, where its banner looks for it.
-  ln -sfn "$root/src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli" "$(dirname "$binary")/flymq-cli"
+  ln -sfn "$root/src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli" "$(dirname "$binary")/flymq-cli"
   echo "$names" > "$stamp"
   touch -r "$began" "$stamp"
   rm -f "$began"

@@ -18,7 +18,7 @@ esac
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 if [ "$mode" = soak ]; then
   dotnet build tests/FlyMQ.Verification -c Release -v quiet -tl:off || exit 1
-  exec tests/FlyMQ.Verification/bin/Release/net10.0/FlyMQ.Verification "$@"
+  exec tests/FlyMQ.Verification/bin/Release/net11.0/FlyMQ.Verification "$@"
 fi
 
 # Compilers, tests and brokers are short-lived and share few cores. So they neither profile their code, nor spin for work.
@@ -75,7 +75,7 @@ case $mode in
 esac
 
 # program:package, or a file that the package brings.
-needs=(kcat:kcat openssl:openssl curl:curl jq:jq chromium:chromium rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace node:nodejs npm:npm javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
+needs=(kcat:kcat openssl:openssl curl:curl jq:jq chromium:chromium rsyslogd:rsyslog ip:iproute2 pgrep:procps strace:strace javac:default-jdk-headless /usr/lib/python3/dist-packages/kafka:python3-kafka promtool:prometheus
   /usr/lib/python3/dist-packages/snappy:python3-snappy /usr/lib/python3/dist-packages/lz4:python3-lz4 /usr/lib/python3/dist-packages/zstandard:python3-zstandard
   /usr/lib/python3/dist-packages/prometheus_client:python3-prometheus-client)
 [ "$mode" = default ] || needs+=(umoci:umoci /usr/lib/python3/dist-packages/yaml:python3-yaml gcc:gcc /usr/include/zlib.h:zlib1g-dev)
@@ -120,7 +120,7 @@ began=$SECONDS
 built="Installed and built in $((SECONDS - began)) s"
 echo "== $built"
 
-binary_of() { echo "tests/$1/bin/Release/net10.0/$1"; }
+binary_of() { echo "tests/$1/bin/Release/net11.0/$1"; }
 # A program that cannot list its tests stays, so that its run fails.
 has_tests() {
   local methods

@@ -13,7 +13,7 @@ pairs=${2:-11}
 seconds=${3:-6}
 flymq=${FLYMQ_BINARY:-dist/flymq}
 baseline=${BASELINE_BINARY:-$flymq}
-load=bench/FlyMQ.Load/bin/Release/net10.0/flymq-load
+load=bench/FlyMQ.Load/bin/Release/net11.0/flymq-load
 [ -x "$flymq" ] || ./publish.sh
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo > /dev/null
 work=$(mktemp -d)

@@ -9,7 +9,7 @@ binary=$(realpath -m "${FLYMQ_BINARY:-$root/dist/flymq}")
 cd "$root"
 mkdir -p "$out"
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo >&2
-load=bench/FlyMQ.Load/bin/Release/net10.0/flymq-load
+load=bench/FlyMQ.Load/bin/Release/net11.0/flymq-load
 status=0
 trap 'exit 130' INT
 "$load" scale --binary "$binary" | tee -i "$out/scale.md" || status=1

@@ -12,4 +12,4 @@ if [[ ! " $* " =~ \ (--binary|--help|-h|--list)[\ =] ]] && { [ ! -x dist/flymq ]
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo >&2
 pin=(taskset -c 1)
 if [[ " $* " == *" --cluster "* ]]; then pin=(); fi
-exec "${pin[@]}" bench/FlyMQ.Load/bin/Release/net10.0/flymq-load compare "$@"
+exec "${pin[@]}" bench/FlyMQ.Load/bin/Release/net11.0/flymq-load compare "$@"

@@ -20,7 +20,7 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = os.environ.get("FLYMQ_BINARY", str(ROOT / "dist/flymq"))
-LOAD = str(ROOT / "bench/FlyMQ.Load/bin/Release/net10.0/flymq-load")
+LOAD = str(ROOT / "bench/FlyMQ.Load/bin/Release/net11.0/flymq-load")
 CORES = sorted(os.sched_getaffinity(0))
 PASSWORD = "a-secret"
 PARTITIONS = 10

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 pairs=${1:-7}
 seconds=${2:-3}
 flymq=${FLYMQ_BINARY:-dist/flymq}
-load=bench/FlyMQ.Load/bin/Release/net10.0/flymq-load
+load=bench/FlyMQ.Load/bin/Release/net11.0/flymq-load
 [ -x "$flymq" ] || ./publish.sh
 dotnet build bench/FlyMQ.Load -c Release -v quiet -tl:off -nologo > /dev/null
 work=$(mktemp -d)

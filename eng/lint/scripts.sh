@@ -36,7 +36,8 @@ each() {
   [ ${#files[@]} -eq 0 ] || "${@:2}" "${files[@]}" || failed=1
 }
 
-eng/debian-packages.sh node:nodejs npm:npm
+node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' \
+  || { echo "The formatters and linters need Node.js 26 or later (https://nodejs.org)." >&2; exit 1; }
 if ! cmp -s $here/package-lock.json $here/node_modules/.installed; then
   (cd $here && npm ci --ignore-scripts --no-audit --no-fund --loglevel error > /dev/null)
   cp $here/package-lock.json $here/node_modules/.installed

@@ -1,18 +1,21 @@
-// Checks the JSDoc types of the console's files, as tsc --checkJs --strict does: node types.mjs FILE…
-// tsc itself would also report the older files that they import.
-import ts from 'typescript';
+// Checks the JSDoc types of the console's files with tsc --checkJs --strict: node types.mjs FILE…
+// tsc also reports the older files that they import. Those findings are left out.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
-const files = process.argv.slice(2);
-const program = ts.createProgram(files, {
-  allowJs: true,
-  checkJs: true,
-  strict: true,
-  noEmit: true,
-  target: ts.ScriptTarget.ESNext,
-  module: ts.ModuleKind.ESNext,
-  moduleResolution: ts.ModuleResolutionKind.Bundler,
-  types: [],
+const older = new Set(readFileSync(join(import.meta.dirname, 'older-files.txt'), 'utf8').split('\n'));
+const options = '--allowJs --checkJs --strict --noEmit --pretty false --target esnext --module preserve'.split(' ');
+const tsc = spawnSync(join(import.meta.dirname, 'node_modules/.bin/tsc'), [...options, ...process.argv.slice(2)], {
+  encoding: 'utf8',
+  maxBuffer: Infinity,
+  stdio: ['ignore', 'pipe', 'inherit'],
 });
-const faults = files.flatMap((file) => ts.getPreEmitDiagnostics(program, program.getSourceFile(file)));
-process.stderr.write(ts.formatDiagnostics(faults, ts.createCompilerHost({})));
-process.exitCode = faults.length > 0 ? 1 : 0;
+if (tsc.error) throw tsc.error;
+
+// A finding begins with "FILE(LINE,COLUMN): ", and its further lines are indented.
+const findings = tsc.stdout.split(/^(?=\S)/m).filter(Boolean);
+const faults = findings.filter((finding) => !older.has(/^(.+?)\(\d+,\d+\): /.exec(finding)?.[1]));
+const crashed = tsc.status !== 0 && (findings.length === 0 || tsc.signal !== null);
+process.stderr.write(faults.join(''));
+process.exitCode = faults.length > 0 || crashed ? 1 : 0;

@@ -33,7 +33,7 @@ public sealed class PackageTests
         using var locked = JsonDocument.Parse(File.ReadAllText(Path.Combine(folder, "packages.lock.json")));
         var needed = locked
             .RootElement.GetProperty("dependencies")
-            .GetProperty("net10.0")
+            .GetProperty("net11.0")
             .EnumerateObject()
             .Where(entry => entry.Value.GetProperty("type").GetString() == "Project")
             .SelectMany(project =>

@@ -24,13 +24,18 @@ from cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-OUTPUT = "bin/Release/net10.0"
 TESTS = "tests/FlyMQ.Server.Tests"
 
 
 def build(project: Path) -> None:
     flags = ["-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false", "-v:quiet", "-tl:off"]
+    flags += ["-p:RollForward=Major", "-p:RestoreLockedMode=false", "-p:TreatWarningsAsErrors=false"]
     subprocess.run(["dotnet", "msbuild", project, *flags], cwd=project, check=True)
+
+
+def built(project: Path, name: str) -> Path:
+    """The newest build of a program. Its folder is named after the .NET that the commit targets."""
+    return max(project.glob(f"bin/Release/*/{name}"), key=os.path.getmtime)
 
 
 def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -66,7 +71,7 @@ def write_fixture(program: Path, archive: Path, scratch: Path) -> None:
 
 
 def write_release(source: Path, target: Path, scratch: Path) -> None:
-    program, cli = source / "src/FlyMQ.Server" / OUTPUT / "flymq", source / "src/FlyMQ.Cli" / OUTPUT / "flymq-cli"
+    program, cli = built(source / "src/FlyMQ.Server", "flymq"), built(source / "src/FlyMQ.Cli", "flymq-cli")
     target.mkdir(exist_ok=True)
     for kind in ("", "cluster-") if "cluster.nodes" in keys_of(program) else ("",):
         for name in (f"{kind}clean", f"{kind}killed"):
@@ -78,7 +83,7 @@ def write_release(source: Path, target: Path, scratch: Path) -> None:
     entries -= {f"declared-metric {entry.split()[1]}" for entry in entries if entry.startswith("metric ")}
     (target / "surface.txt").write_text("".join(f"{entry}\n" for entry in sorted(entries)))
     variables = os.environ | {"RELEASE_BINARIES": str(program.parent), "RELEASE_LIST": str(target / "dotnet.txt")}
-    lister = ROOT / TESTS / OUTPUT / "FlyMQ.Server.Tests"
+    lister = built(ROOT / TESTS, "FlyMQ.Server.Tests")
     subprocess.run([lister, "-class", "*.PublicApiTests"], env=variables, check=True)
 
 
@@ -94,6 +99,8 @@ def main() -> None:
             source.mkdir()
             files = subprocess.run(["git", "archive", arguments.commit], cwd=ROOT, stdout=subprocess.PIPE, check=True)
             subprocess.run(["tar", "-x", "-C", source], input=files.stdout, check=True)
+            # The commit may ask for an older .NET. This SDK builds it, and this runtime runs it.
+            (source / "global.json").unlink()
             for project in (source / "src/FlyMQ.Server", source / "src/FlyMQ.Cli", ROOT / TESTS):
                 if project.exists():
                     build(project)

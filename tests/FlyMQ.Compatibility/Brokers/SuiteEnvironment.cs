@@ -16,7 +16,7 @@ internal static class SuiteEnvironment
 
     public static string FlyMQBinary { get; } = Environment.GetEnvironmentVariable("FLYMQ_BINARY") is { Length: > 0 } path
         ? path
-        : Path.Combine(RepositoryRoot, "src/FlyMQ.Server/bin/Release/net10.0/flymq");
+        : Path.Combine(RepositoryRoot, "src/FlyMQ.Server/bin/Release/net11.0/flymq");
 
     /// <summary>The folder of Apache Kafka's jars and start scripts, or null where this machine has none.</summary>
     public static string? KafkaPeer { get; } = FindPeer();

@@ -191,7 +191,7 @@ public sealed class DocumentedCommands
                 environment: new Dictionary<string, string>
                 {
                     ["TMPDIR"] = folder.FullName,
-                    ["PATH"] = $"{folder.FullName}:{SuiteEnvironment.RepositoryRoot}/src/FlyMQ.Server/bin/Release/net10.0:{Environment.GetEnvironmentVariable("PATH")}",
+                    ["PATH"] = $"{folder.FullName}:{SuiteEnvironment.RepositoryRoot}/src/FlyMQ.Server/bin/Release/net11.0:{Environment.GetEnvironmentVariable("PATH")}",
                 });
             Assert.True(run.ExitCode == 0, $"exit code {run.ExitCode}\n{run.Output}\n{run.Error}\n{Logs(folder)}");
         }

@@ -33,7 +33,7 @@ public sealed class Saturation
         Assert.InRange(scrape["flymq_storage_disk_free_bytes"], disk.AvailableFreeSpace - (2L << 30), disk.AvailableFreeSpace + (2L << 30));
 
         var build = Assert.Single(scrape.Of("flymq_build_info"));
-        Assert.Matches("^flymq_build_info\\{version=[0-9]+\\.[0-9]+\\.[0-9]+[^,]*,commit=[0-9a-f]*,runtime=\\.NET 10[^}]*\\} 1$", build);
+        Assert.Matches("^flymq_build_info\\{version=[0-9]+\\.[0-9]+\\.[0-9]+[^,]*,commit=[0-9a-f]*,runtime=\\.NET 11[^}]*\\} 1$", build);
         Assert.True(scrape["flymq_runtime_thread_pool_threads"] >= 1);
         Assert.True(scrape["flymq_runtime_thread_pool_completed_items_total"] > 0);
         Assert.True(scrape["flymq_runtime_allocated_bytes_total"] > 0);

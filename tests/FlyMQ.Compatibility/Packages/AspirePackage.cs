@@ -27,7 +27,7 @@ public sealed class AspirePackage
         var host = Path.Combine(folder.CreateSubdirectory("host").FullName, "host.csproj");
         await File.WriteAllTextAsync(
             host,
-            $"""<Project Sdk="Aspire.AppHost.Sdk/{version}"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>"""
+            $"""<Project Sdk="Aspire.AppHost.Sdk/{version}"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>"""
         );
         await DotnetAsync("restore", host);
 

@@ -74,8 +74,8 @@ public sealed class ChartPodsTests
             folder: folder.Path,
             environment: new Dictionary<string, string>
             {
-                ["BROKER"] = Path.Combine(Repository.Root, "src/FlyMQ.Server/bin/Release/net10.0/flymq"),
-                ["CLI"] = Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli"),
+                ["BROKER"] = Path.Combine(Repository.Root, "src/FlyMQ.Server/bin/Release/net11.0/flymq"),
+                ["CLI"] = Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli"),
                 ["DOMAIN"] = domain,
                 ["PASSWORD"] = chart.VariablesOf(0)["FLYMQ_ADMIN_PASSWORD"],
                 ["TMPDIR"] = folder.Path,

@@ -4,7 +4,7 @@ set -euo pipefail
 [ $$ = 1 ] || { echo "Only ChartUpgradeTests may run this." >&2; exit 2; }
 trap '[ $? = 0 ] || tail -n 15 ./*.log >&2' EXIT
 trap 'exit 1' TERM
-broker=$CHECKOUT/src/FlyMQ.Server/bin/Release/net10.0/flymq cli=$CHECKOUT/src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli
+broker=$CHECKOUT/src/FlyMQ.Server/bin/Release/net11.0/flymq cli=$CHECKOUT/src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli
 export HOME=$PWD TMPDIR=$PWD KUBECONFIG=$PWD/kubeconfig KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=6443 no_proxy='*'
 
 eventually() { for _ in {1..360}; do "$@" 2> attempt.log && return; sleep 0.5; done; echo "In vain: $*" >&2; return 1; }

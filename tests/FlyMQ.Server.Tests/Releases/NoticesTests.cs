@@ -16,7 +16,7 @@ public sealed class NoticesTests
         var libraries =
             from project in projects
             let locked = JsonNode.Parse(File.ReadAllText($"{Repository.Root}/src/{project}/packages.lock.json"))!
-            from library in locked["dependencies"]!["net10.0"]!.AsObject()
+            from library in locked["dependencies"]!["net11.0"]!.AsObject()
             where library.Value!["resolved"] is not null && library.Key != "Microsoft.NET.ILLink.Tasks"
             select $"\n{library.Key}";
         string[] texts =

@@ -7,7 +7,7 @@ namespace FlyMQ.Verification.Features;
 /// <summary>The cluster, as the checks of its features use it.</summary>
 internal sealed record FeatureScene(Load Load, ClusterChaos Chaos)
 {
-    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli");
+    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli");
 
     public ClusterUnderTest Cluster => Load.Cluster!;
 

@@ -17,16 +17,19 @@ internal static class EarlierBuild
             var (archive, project) = (Path.Combine(source, "source.tar"), Path.Combine(source, "src/FlyMQ.Server"));
             await RequireAsync("git", "-C", root, "archive", "--output", archive, commit);
             await RequireAsync("tar", "-xf", archive, "-C", source);
+            // The commit may ask for an older .NET. This SDK builds it, and this runtime runs it.
+            File.Delete(Path.Combine(source, "global.json"));
             await RequireAsync(
                 "dotnet",
                 "msbuild",
                 project,
                 "-restore",
-                "-p:Configuration=Release;RunAnalyzers=false;NuGetAudit=false",
+                "-p:Configuration=Release;RunAnalyzers=false;NuGetAudit=false;RestoreLockedMode=false",
+                "-p:RollForward=Major;TreatWarningsAsErrors=false",
                 "-v:quiet",
                 "-nodeReuse:false"
             );
-            Directory.Move(Path.Combine(project, "bin/Release/net10.0"), built);
+            Directory.Move(Directory.GetDirectories(Path.Combine(project, "bin/Release")).Single(), built);
             Directory.Delete(source, recursive: true);
         }
 

@@ -7,7 +7,7 @@ namespace FlyMQ.Verification.Growth;
 /// <summary>Starts and stops the nodes of a cluster under load, and runs <c>flymq-cli cluster</c>.</summary>
 internal sealed class Operator(Load load, ClusterChaos chaos, RealClients clients)
 {
-    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli");
+    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli");
 
     public Load Load => load;
 

@@ -10,7 +10,7 @@ namespace FlyMQ.Verification.Mirrors;
 /// <summary>Three broker processes, and <c>flymq-cli</c> for them.</summary>
 internal sealed class MirrorSite(Random random)
 {
-    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli");
+    private static readonly string Cli = BrokerBinary.InRepository("src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli");
 
     public ClusterUnderTest Cluster { get; } =
         new(

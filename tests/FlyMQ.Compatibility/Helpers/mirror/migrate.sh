@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The surroundings of docs/migrate.md. DocumentedCommands runs this in a network of its own, with the page's blocks in $TMPDIR.
 [ $$ = 1 ] || { echo "Only DocumentedCommands may run this." >&2; exit 2; }
-export PATH=$PWD/src/FlyMQ.Cli/bin/Release/net10.0:$PATH KAFKA_HEAP='-Xmx384m -XX:TieredStopAtLevel=1'
+export PATH=$PWD/src/FlyMQ.Cli/bin/Release/net11.0:$PATH KAFKA_HEAP='-Xmx384m -XX:TieredStopAtLevel=1'
 cd "$TMPDIR" || exit
 echo "127.0.0.1 localhost kafka $HOSTNAME" > hosts
 mount --bind hosts /etc/hosts

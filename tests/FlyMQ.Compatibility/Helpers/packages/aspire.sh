@@ -4,7 +4,7 @@ source /opt/test/prelude.sh
 version_of() { grep -oP "Include=\"$1\" Version=\"\K[^\"]+" /srv/Directory.Packages.props; }
 dotnet nuget add source /srv/dist --configfile /nuget.config
 mkdir -p /tmp/{Shop,AppHost} && cd /tmp/AppHost
-properties='<OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>'
+properties='<OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>'
 cat > AppHost.csproj << END
 <Project Sdk="Aspire.AppHost.Sdk/$(version_of Aspire.Hosting)">
   <PropertyGroup>$properties<UserSecretsId>shop</UserSecretsId></PropertyGroup>
@@ -101,7 +101,7 @@ for row in sqlite3.connect(sys.argv[1]).execute(sys.argv[2]): print(*row)' "$(fi
 # Runs the app host under the name $1, and requires that the shop reports $2. Further arguments are variables for the app host.
 run() {
   export RUN=$1
-  env "${@:3}" ASPIRE_DASHBOARD_DATA_DIRECTORY="/tmp/dashboard-$RUN" bin/Debug/net10.0/AppHost > "/tmp/$RUN.log" 2>&1 &
+  env "${@:3}" ASPIRE_DASHBOARD_DATA_DIRECTORY="/tmp/dashboard-$RUN" bin/Debug/net11.0/AppHost > "/tmp/$RUN.log" 2>&1 &
   local host=$! console password
   eventually test -s "/tmp/$RUN.report"
   prints "$2" cat "/tmp/$RUN.report"
@@ -138,6 +138,6 @@ run second 'kafka: second kept: first second' ASPNETCORE_URLS=http://localhost:1
   ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL=http://localhost:18001 ASPIRE_RESOURCE_SERVICE_ENDPOINT_URL=http://localhost:18002
 [ "$(find obj -type d -name kafka | wc -l)" = 1 ]
 
-bin/Debug/net10.0/AppHost --operation publish --publisher manifest --output-path /tmp/manifest.json > /tmp/publish.log
+bin/Debug/net11.0/AppHost --operation publish --publisher manifest --output-path /tmp/manifest.json > /tmp/publish.log
 prints '{"kafka":"parameter.v0","kept":"parameter.v0","shop":"project.v0"}' jq -c '.resources | map_values(.type)' /tmp/manifest.json
 prints '{kafka.connectionString} {kafka.value}' jq -r '.resources | "\(.shop.env.ConnectionStrings__kafka) \(.kafka.connectionString)"' /tmp/manifest.json

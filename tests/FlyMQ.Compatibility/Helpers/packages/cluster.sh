@@ -2,7 +2,7 @@
 set -euo pipefail
 source /opt/test/prelude.sh
 { set +x; } 2> /dev/null
-export PATH=/srv/dist/FlyMQ.Server/bin/Release/net10.0:/srv/dist/FlyMQ.Cli/bin/Release/net10.0:$PATH
+export PATH=/srv/dist/FlyMQ.Server/bin/Release/net11.0:/srv/dist/FlyMQ.Cli/bin/Release/net11.0:$PATH
 export JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1
 for tool in metadata-quorum:MetadataQuorumCommand reassign-partitions:reassign.ReassignPartitionsCommand \
   leader-election:LeaderElectionCommand cluster:ClusterTool; do

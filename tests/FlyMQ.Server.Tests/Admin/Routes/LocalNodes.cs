@@ -52,7 +52,7 @@ internal sealed class LocalNodes : IAsyncDisposable
     /// <summary>Runs <c>flymq-cli</c> against node 1.</summary>
     public Task<ProgramRun> CliAsync(string line) =>
         ProgramRun.OfAsync(
-            Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net10.0/flymq-cli"),
+            Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli"),
             [.. line.Split(' '), $"--url=http://127.0.0.1:{this[1].AdminPort}", $"--password={Api.Password}"],
             limit: TimeSpan.FromMinutes(2)
         );

@@ -175,9 +175,9 @@ public sealed class RouteTableTests(SharedBroker shared)
         operation.Responses!["default"] = new OpenApiResponse
         {
             Description = "An error",
-            Content = new Dictionary<string, OpenApiMediaType>
+            Content = new Dictionary<string, IOpenApiMediaType>
             {
-                ["application/problem+json"] = new()
+                ["application/problem+json"] = new OpenApiMediaType
                 {
                     Schema = new OpenApiSchemaReference(nameof(ApiProblem), context.Document),
                 },

@@ -36,17 +36,26 @@ internal static class StreamedAnswers
 
     /// <summary>The content of the answer to a GET; null if the route has a type for it.</summary>
     /// <param name="path">The part below <c>/api/v1</c>.</param>
-    public static Dictionary<string, OpenApiMediaType>? Of(string path, OpenApiDocument document)
+    public static Dictionary<string, IOpenApiMediaType>? Of(string path, OpenApiDocument document)
     {
         var text = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
         return path switch
         {
-            "/openapi.json" => new() { [Json] = new() { Schema = new OpenApiSchema { Type = JsonSchemaType.Object } } },
-            "/audit/events" => new() { [Json] = new() { Schema = Component("AuditPage", Page, document) } },
-            "/audit/head" => new() { [Json] = new() { Schema = Component("AuditHead", Head, document) } },
+            "/openapi.json" => new()
+            {
+                [Json] = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.Object } },
+            },
+            "/audit/events" => new()
+            {
+                [Json] = new OpenApiMediaType { Schema = Component("AuditPage", Page, document) },
+            },
+            "/audit/head" => new()
+            {
+                [Json] = new OpenApiMediaType { Schema = Component("AuditHead", Head, document) },
+            },
             "/audit/export" => new()
             {
-                [Json] = new()
+                [Json] = new OpenApiMediaType
                 {
                     Schema = new OpenApiSchema { Type = JsonSchemaType.Array, Items = Event(document) },
                 },
