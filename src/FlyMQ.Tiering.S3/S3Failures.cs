@@ -45,8 +45,9 @@ internal static class S3Failures
         error switch
         {
             AmazonServiceException { StatusCode: > 0 } answer => CauseOf(answer),
-            // Only its text tells the two apart.
-            AuthenticationException when !error.Message.Contains("cert", StringComparison.Ordinal) => S3Cause.Handshake,
+            // Only the innermost text tells the two apart.
+            AuthenticationException when !error.GetBaseException().Message.Contains("cert", StringComparison.Ordinal) =>
+                S3Cause.Handshake,
             AuthenticationException or CryptographicException => S3Cause.Certificate,
             // The SDK has found no credentials, or their source has refused.
             AmazonClientException => S3Cause.Key,

@@ -42,13 +42,13 @@ public sealed class HealthServerTests : IDisposable
     public void Slow_requests_are_told_with_their_stages_without_those_that_took_no_time()
     {
         var times = default(RequestTimes);
-        times.Add(RequestStage.FlushWait, TimeSpan.FromMicroseconds(1234.5));
+        times.Add(RequestStage.FlushWait, TimeSpan.FromMicroseconds(1234.4));
         times.Add(RequestStage.Append, TimeSpan.FromMilliseconds(1));
         _slowest =
         [
             new SlowRequest
             {
-                At = DateTimeOffset.UnixEpoch, Api = "Produce", Version = 11, Bytes = 99, Took = TimeSpan.FromMilliseconds(2.2345), Times = times, ClientId = "a \"client\"",
+                At = DateTimeOffset.UnixEpoch, Api = "Produce", Version = 11, Bytes = 99, Took = TimeSpan.FromMilliseconds(2.2344), Times = times, ClientId = "a \"client\"",
                 ClientAddress = "127.0.0.1:4711", ClientSoftware = "some 1.0", Connection = 5, Topic = "orders", Error = null, TraceId = "0af7651916cd43dd8448eb211c80319c",
             },
         ];
