@@ -23,11 +23,19 @@ public sealed class AspirePackage
             .Attribute("Version")!
             .Value;
 
-        // The private machine has only the packages that this one has restored. These are the orchestrator and the dashboard.
+        // The private machine has only the packages that this one has restored. Aspire's CLI brings the orchestrator and the dashboard.
         var host = Path.Combine(folder.CreateSubdirectory("host").FullName, "host.csproj");
         await File.WriteAllTextAsync(
             host,
-            $"""<Project Sdk="Aspire.AppHost.Sdk/{version}"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>"""
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Aspire.Hosting.AppHost;Aspire.Hosting.Dotnet" Version="{version}" />
+                <PackageDownload Include="Aspire.Cli;Aspire.Cli.$(NETCoreSdkPortableRuntimeIdentifier)" Version="[{version}]" />
+              </ItemGroup>
+            </Project>
+            """
         );
         await DotnetAsync("restore", host);
 

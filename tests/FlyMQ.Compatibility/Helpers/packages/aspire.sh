@@ -6,9 +6,9 @@ dotnet nuget add source /srv/dist --configfile /nuget.config
 mkdir -p /tmp/{Shop,AppHost} && cd /tmp/AppHost
 properties='<OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>'
 cat > AppHost.csproj << END
-<Project Sdk="Aspire.AppHost.Sdk/$(version_of Aspire.Hosting)">
+<Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>$properties<UserSecretsId>shop</UserSecretsId></PropertyGroup>
-  <ItemGroup><ProjectReference Include="../Shop/Shop.csproj" /></ItemGroup>
+  <ItemGroup><PackageReference Include="Aspire.Hosting.AppHost;Aspire.Hosting.Dotnet" Version="$(version_of Aspire.Hosting)" /></ItemGroup>
 </Project>
 END
 cat > AppHost.cs << 'END'
@@ -17,7 +17,7 @@ using Microsoft.Extensions.Hosting;
 var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { Args = args, EnableResourceLogging = true });
 var kafka = builder.AddFlyMQ("kafka").WithEnvironment("FLYMQ_CONFIG", "own.json");
 var kept = builder.AddFlyMQ("kept", port: 9192).WithDataDirectory("data").WithSetting("node.id", "7");
-builder.AddProject<Projects.Shop>("shop").WithReference(kafka).WaitFor(kafka).WithReference(kept).WaitFor(kept);
+builder.AddDotnetProject("shop", "../Shop/Shop.csproj").WithReference(kafka).WaitFor(kafka).WithReference(kept).WaitFor(kept);
 var app = builder.Build();
 if (builder.ExecutionContext.IsPublishMode)
 {
@@ -79,6 +79,7 @@ foreach (var name in new[] { "kafka", "kept" })
 
 File.WriteAllText($"/tmp/{run}.report", string.Join(' ', report));
 END
+export ASPIRE_CLI_TELEMETRY_OPTOUT=true
 manual 'dotnet add package FlyMQ.Aspire.Hosting' > /tmp/add.log
 dotnet build -p:RunAnalyzers=false --disable-build-servers > /tmp/build.log
 export SSL_CERT_DIR=$HOME/.aspnet/dev-certs/trust:/usr/lib/ssl/certs
