@@ -27,8 +27,10 @@ if (builder.ExecutionContext.IsPublishMode)
 
 await app.StartAsync();
 var run = $"/tmp/{builder.Configuration["RUN"]}";
-foreach (var name in new[] { "kafka", "kept" })
+foreach (var broker in new[] { kafka.Resource, kept.Resource })
 {
+    var name = broker.Name;
+    File.WriteAllText($"{run}.{name}-password", await broker.AdminPasswordParameter.GetValueAsync(default));
     var shown = (await app.ResourceNotifications.WaitForResourceHealthyAsync(name)).Snapshot;
     File.WriteAllText($"{run}.{name}", shown.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url);
 }
@@ -118,7 +120,7 @@ run() {
   for name in kafka kept; do
     eventually test -s "/tmp/$RUN.$name"
     console=$(< "/tmp/$RUN.$name")
-    password=$(jq -r ".\"Parameters:$name-password\"" ~/.microsoft/usersecrets/shop/secrets.json)
+    password=$(< "/tmp/$RUN.$name-password")
     [[ $(curl --silent --fail "$console") == *'<title>FlyMQ'* ]]
     [[ $(curl --silent --fail --user "admin:$password" "${console%/}/api/v1/topics") == *'"greetings"'* ]]
     prints '[]' curl --silent --fail "$(< "/tmp/$RUN.$name-registry")/subjects"
