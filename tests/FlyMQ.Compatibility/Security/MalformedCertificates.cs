@@ -28,7 +28,29 @@ public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixtur
         using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "20", "--cert", file, $"https://{broker.Mutual}"]))!;
         await client.WaitForExitAsync(cancel);
 
+        await IsRefusedWithOneLineAsync("InvalidExtension");
+    }
+
+    [Fact]
+    public async Task A_client_whose_key_cannot_be_read_is_refused_with_one_line()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        using var signer = RSA.Create(2048);
+        var name = new X500DistinguishedName("CN=stranger");
+        var key = new PublicKey(new Oid("1.2.840.113549.1.1.1"), new AsnEncodedData([5, 0]), new AsnEncodedData([0x30, 0x7F, 1]));
+        using var certificate = new CertificateRequest(name, key, HashAlgorithmName.SHA256).Create(
+            name, X509SignatureGenerator.CreateForRSA(signer, RSASignaturePadding.Pkcs1), DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1), [1]);
+        // No library sends it. This hello of TLS 1.2 offers ECDHE on P-256, signed with RSA or ECDSA, and the certificate follows in the clear.
+        byte[] hello = [3, 3, .. new byte[32], 0, 0, 4, 0xC0, 0x2B, 0xC0, 0x2F, 1, 0, 0, 18, 0, 10, 0, 4, 0, 2, 0, 23, 0, 13, 0, 6, 0, 4, 4, 1, 4, 3];
+        byte[] records = [.. Record(type: 1, hello), .. Record(type: 11, WithLength(WithLength(certificate.RawData)))];
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, broker.MutualPort, cancel);
+        await client.Client.SendAsync(records, cancel);
         await IsRefusedWithOneLineAsync("certificate is malformed");
+
+        static byte[] WithLength(byte[] body) => [0, (byte)(body.Length >> 8), (byte)body.Length, .. body];
+        static byte[] Record(byte type, byte[] body) => [22, 3, 3, .. WithLength([type, .. WithLength(body)])[1..]];
     }
 
     [Fact]

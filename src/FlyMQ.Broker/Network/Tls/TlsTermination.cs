@@ -1,11 +1,13 @@
 using System.Formats.Asn1;
 using System.Net;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -50,17 +52,11 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             try
             {
                 await next(connection).ConfigureAwait(false);
+                Explain(connection.Features.Get<ITlsHandshakeFeature>()?.Exception);
             }
             catch (Exception e) when (e is CryptographicException or AsnContentException)
             {
-                var reason = $"the client's certificate is malformed: {e.Message}";
-                Refused(reason);
-                refuse?.Invoke(remote, subject: null, reason);
-            }
-            catch (NotSupportedException) when (!handshake.IsOver)
-            {
-                // If the client sends no hello, .NET never asks for our certificate, and throws because it is missing.
-                Refused("the client has not begun its TLS handshake with a hello.");
+                Explain(e);
             }
             finally
             {
@@ -69,6 +65,22 @@ internal sealed class TlsTermination(NetworkEvents events, ConnectionMemory memo
             }
 
             void Refused(string reason) => events.Refused(remote, reason);
+
+            // Kestrel keeps a failed handshake to itself. A certificate that was read and refused has its line already.
+            void Explain(Exception? failure)
+            {
+                if ((failure is AuthenticationException ? failure.InnerException : failure) is (CryptographicException or AsnContentException) and var cause)
+                {
+                    var reason = $"the client's certificate is malformed: {cause.Message}";
+                    Refused(reason);
+                    refuse?.Invoke(remote, subject: null, reason);
+                }
+                else if (failure is AuthenticationException && connection.Features.Get<SslServerAuthenticationOptions>() is null)
+                {
+                    // .NET asks for our options when it has a hello.
+                    Refused("the client has not begun its TLS handshake with a hello.");
+                }
+            }
         });
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => ValueTask.FromResult(OptionsOf(hello.Connection, optionsFor)) });
         listen.Use(next => connection =>
