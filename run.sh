@@ -32,7 +32,7 @@ if [ ! -x "$binary" ] || [ "$(cat "$stamp" 2> /dev/null)" != "$names" ] || [ -n 
   # A line for each project that is done. The analyzers and the audit of packages are left to test.sh.
   for program in FlyMQ.Server FlyMQ.Cli; do
     (cd "$root" && dotnet msbuild "src/$program" -restore -m -nr:false -p:Configuration=Release -p:RunAnalyzers=false -p:NuGetAudit=false -v:minimal -tl:off) \
-      | sed -uE 's|^  (FlyMQ[A-Za-z.]*) -> .*|  built \1|; /^  (Restored |All projects are up-to-date|[0-9]+ of [0-9]+ projects are up-to-date)/d' >&2
+      | sed -uE 's|^  (FlyMQ[A-Za-z0-9.]*) -> .*|  built \1|; /^  (Restored |All projects are up-to-date|[0-9]+ of [0-9]+ projects are up-to-date)/d' >&2
   done
   # Beside the broker, where its banner looks for it.
   ln -sfn "$root/src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli" "$(dirname "$binary")/flymq-cli"
