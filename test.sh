@@ -85,22 +85,36 @@ install_tools() {
   command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 10.0.750501 --tool-path artifacts/tools > /dev/null \
     || echo "Could not install dotnet-counters. The tests that need it are skipped." >&2
 }
-# The stores that tiered storage is tested with.
-install_stores() {
-  command -v minio > /dev/null && command -v garage > /dev/null && return
-  micromamba create -q -y -p "$PWD/artifacts/stores" -c conda-forge minio-server garage > /dev/null \
-    || echo "Could not install MinIO and Garage from conda-forge with micromamba. The tests that need them are skipped." >&2
+# Installs packages from conda-forge into artifacts/$1, unless all programs in $2 are there. Further arguments are the packages.
+install_conda() {
+  local program
+  for program in $2; do
+    command -v "$program" > /dev/null && continue
+    micromamba create -q -y -p "$PWD/artifacts/$1" -c conda-forge "${@:3}" > /dev/null \
+      || echo "Could not install ${*:3} from conda-forge with micromamba. The tests that need them are skipped." >&2
+    return
+  done
 }
+runs_project() { [[ " ${projects[*]} " == *" $1 "* ]]; }
+runs_part() { [[ $mode == long && ${wanted:-$1} == "$1" ]]; }
+runs_part packages && needs+=(lintian:lintian)
+runs_part console && needs+=(/usr/sbin/nginx:nginx)
 # The faults of a cluster in namespaces.
 fault_needs=(ip:iproute2 /sbin/mkfs.ext4:e2fsprogs "/usr/lib/$(uname -m)-linux-gnu/faketime:libfaketime")
 [ "$mode" = default ] || needs+=("${fault_needs[@]}")
-export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin"
+export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin:$PWD/artifacts/helm/bin:$PWD/artifacts/kubernetes/bin"
 # No test lets AWS' SDK look for the credentials of the machine.
 export AWS_EC2_METADATA_DISABLED=true
 install() {
-  if [[ $mode != fast && $mode != times && " ${projects[*]} " =~ \ FlyMQ\.(Server\.Tests|Verification)\  ]]; then install_stores; fi
-  if [ "${projects[-1]}" = FlyMQ.Compatibility ]; then install_clients; install_tools
-  elif [[ $mode != fast && $mode != times && " ${projects[*]} " == *" FlyMQ.Verification "* ]]; then needs=("${fault_needs[@]}"); install_clients; fi
+  [[ $mode != fast && $mode != times ]] || return 0
+  if runs_project FlyMQ.Server.Tests || runs_project FlyMQ.Verification; then install_conda stores 'minio garage' minio-server garage; fi
+  if runs_project FlyMQ.Server.Tests; then install_conda helm helm kubernetes-helm; fi
+  if runs_part kubernetes; then
+    install_conda kubernetes 'kubectl etcd kube-apiserver kube-controller-manager' kubernetes-client kubernetes-server etcd
+  fi
+  if runs_project FlyMQ.Compatibility; then install_clients; install_tools
+  elif runs_project FlyMQ.Verification; then needs=("${fault_needs[@]}"); install_clients
+  elif runs_part kubernetes; then needs=(curl:curl jq:jq ip:iproute2 openssl:openssl); install_clients; fi
 }
 
 # Builds the projects that will run, and what they refer to. All of "long" builds the benchmarks too.
