@@ -76,6 +76,9 @@ internal sealed partial class MetadataEvents(ILogger logger)
     [LoggerMessage(4024, LogLevel.Warning, "The data folders of two voters are old copies. This node votes again, and the cluster goes on with the newest metadata of the three")]
     public partial void VotesAgain();
 
+    [LoggerMessage(4025, LogLevel.Warning, "The disk of {Folder} has no room for the leader's snapshot. This node gets no metadata, not even deletions, until there is room")]
+    public partial void SnapshotRefused(string folder);
+
     public void Started(int node, string voters, ClusterImage image, long elapsedMs) =>
         Started(logger, node, voters, image.Topics.Count, image.Version, elapsedMs);
 

@@ -225,6 +225,36 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    public async Task A_node_without_room_for_a_snapshot_says_so_once_and_catches_up_when_there_is_room()
+    {
+        await using var cluster = new TestCluster(options => options with { SnapshotEveryCommands = 5 });
+        await cluster.FormAsync();
+        cluster.Network.Rule = m => DropIf(m.Touches(3));
+        List<string> keys = [];
+        while (HasNextEntry(1) || HasNextEntry(2))
+        {
+            keys.Add($"k{1000 + keys.Count}");
+            await cluster.SetAsync(1, keys[^1]);
+        }
+
+        cluster.FilesOf(3).Fill();
+        var offers = 0;
+        cluster.Network.Rule = m =>
+        {
+            Interlocked.Add(ref offers, m is { Api: NodeApi.SnapshotChunk, To: 3 } ? 1 : 0);
+            return Fate.Deliver;
+        };
+        await UntilAsync(() => offers >= 5 && cluster.LogOf(3).Has("no room for the leader's snapshot"));
+
+        Assert.Empty(cluster.KeysOf(3));
+        cluster.FilesOf(3).Fill(false);
+        Assert.Equal(keys, await cluster.AgreedKeysAsync());
+        Assert.Single(cluster.LogOf(3).Lines, line => line.Contains("no room for the leader's snapshot"));
+
+        bool HasNextEntry(int id) => cluster[id].Log.Read(cluster[3].Log.LastIndex + 1, 0, 0) is not null;
+    }
+
+    [Fact]
     public async Task A_node_whose_image_differs_from_both_others_stops_and_says_so()
     {
         await using var cluster = new TestCluster(options =>

@@ -41,11 +41,19 @@ internal sealed class SnapshotReceiver(VoterParts parts)
 
     private void RequireRoom(int bytes)
     {
-        _refusedBytes = parts.Applier.HasRoomForSnapshot(bytes) ? 0 : Math.Max(1, bytes);
-        if (_refusedBytes > 0)
+        if (parts.Applier.HasRoomForSnapshot(bytes))
         {
-            throw new QuorumRefusedException("its disk is full");
+            _refusedBytes = 0;
+            return;
         }
+
+        // The leader logs only its first failure with this node, which may have had another cause.
+        if (Interlocked.Exchange(ref _refusedBytes, Math.Max(1, bytes)) == 0)
+        {
+            parts.Events.SnapshotRefused(parts.Options.Folder);
+        }
+
+        throw new QuorumRefusedException("its disk is full");
     }
 
     private byte[]? Copy(INodePeer peer, SnapshotChunk chunk)
