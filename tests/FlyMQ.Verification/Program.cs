@@ -27,7 +27,7 @@ var outerNetwork = new Option<string>(PrivateNetwork.OuterOption) { Hidden = tru
 var rest = new Option<int?>("--rest-ms") { Description = "The mean rest of a client between its requests; 0, or 100 in a cluster" };
 var topics = new Option<int?>("--topics") { Description = "200, or 12 in a cluster" };
 var producers = new Option<int?>("--producers") { Description = "Producers at any time; 12, or 6 in a cluster" };
-var disk = new Option<int?>("--disk-mb") { Description = "The size of a disk in memory that is filled now and then; 0 for the machine's own, which is not. 0, or 256 in a cluster" };
+var disk = new Option<int?>("--disk-mb") { Description = "The size of a disk in memory that is filled now and then; 0 for the machine's own, which is not. 0, or in a cluster 256 and 15 more for each minute" };
 var avoid = new Option<Avoid>("--avoid") { Description = "What to leave out, separated by commas" };
 var binary = new Option<string>("--binary") { DefaultValueFactory = _ => BrokerBinary.Path, Description = "The broker's program" };
 var soak = new Command("soak", "Runs the broker under a load that knows what must come out, and kills, stops and restarts it meanwhile") { seconds, seed, sync, cluster, faults, busy, everything, outerNetwork, rest, topics, producers, disk, avoid, binary };
@@ -36,11 +36,13 @@ soak.SetAction((parsed, interrupt) =>
     var isCluster = parsed.GetValue(cluster);
     var isBusy = isCluster && parsed.GetValue(busy);
     var kinds = isBusy ? [] : parsed.GetValue(faults) is { Length: > 0 } chosen ? chosen : Enum.GetValues<Fault>();
+    // Some topics keep all their records. They took 3 MiB a minute on two cores.
+    var clusterDisk = 256 + (parsed.GetValue(seconds) / 4);
     var options = new LoadOptions
     {
         Duration = TimeSpan.FromSeconds(parsed.GetValue(seconds)), Seed = parsed.GetValue(seed), SyncModes = parsed.GetValue(sync)!,
         Topics = parsed.GetValue(topics) ?? (isCluster ? 12 : 200), Producers = parsed.GetValue(producers) ?? (isCluster ? 6 : 12),
-        DiskMegabytes = parsed.GetValue(disk) ?? (isCluster && !isBusy ? 256 : 0), RestMs = parsed.GetValue(rest) ?? (isCluster && !isBusy ? 100 : 0),
+        DiskMegabytes = parsed.GetValue(disk) ?? (isCluster && !isBusy ? clusterDisk : 0), RestMs = parsed.GetValue(rest) ?? (isCluster && !isBusy ? 100 : 0),
         Avoid = parsed.GetValue(avoid), Binary = parsed.GetValue(binary)!,
     };
     Func<LoadOptions, TextWriter, CancellationToken, Task<int>> inNamespace = parsed.GetValue(everything) ? AllFeatures.SoakAsync : Soak.RunAsync;
