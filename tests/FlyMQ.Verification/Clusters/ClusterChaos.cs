@@ -303,16 +303,21 @@ internal sealed class ClusterChaos(
 
     public async Task HealAsync()
     {
-        await UntilToldAsync(cluster.Members, "leaders and full ISRs for all partitions", Flaw);
+        var leaders = Told(cluster.Members, Unserved);
+        var replicas = Told(cluster.Members, told =>
+            Unserved(told) ?? FirstPartition(told, p => p.IsrNodes.Count < Copies(p))
+        );
+        await UntilAsync("leaders for all partitions", leaders);
+        await WithinAsync(Patience + Probation.LongestAfter(cluster.Faults.Sum()), "full ISRs", replicas);
         _isHealed = true;
         cluster.NoteHealed();
 
-        string? Flaw(MetadataResponse told) =>
+        string? Unserved(MetadataResponse told) =>
             told.Brokers.Count < cluster.Members.Count ? $"only {told.Brokers.Count} brokers"
             : load.Topics.Present.FirstOrDefault(t => !t.IsGone && !told.Topics.Exists(o => o.TopicId == t.Id))
                 is { } missing
                 ? $"no topic {missing.Name}"
-            : FirstPartition(told, p => p.LeaderId < 0 || p.IsrNodes.Count < Copies(p));
+            : FirstPartition(told, p => p.LeaderId < 0);
 
         int Copies(MetadataResponse.MetadataResponsePartition partition) =>
             options.BeginsAlone ? partition.ReplicaNodes.Count : ClusterUnderTest.Size;
@@ -340,10 +345,14 @@ internal sealed class ClusterChaos(
         );
     }
 
-    private Task UntilToldAsync(IReadOnlyList<int> nodes, string wanted, Func<MetadataResponse, string?> flaw)
+    private Task UntilToldAsync(IReadOnlyList<int> nodes, string wanted, Func<MetadataResponse, string?> flaw) =>
+        UntilAsync(wanted, Told(nodes, flaw));
+
+    /// <summary>Looks for a flaw in what the nodes tell from now on.</summary>
+    private Func<string?> Told(IReadOnlyList<int> nodes, Func<MetadataResponse, string?> flaw)
     {
         var since = Stopwatch.GetTimestamp();
-        return UntilAsync(wanted, () => nodes.Select(FlawAt).FirstOrDefault(found => found is not null));
+        return () => nodes.Select(FlawAt).FirstOrDefault(found => found is not null);
 
         string? FlawAt(int node) =>
             (cluster.Routes.ToldBy(node, since) is { } told ? flaw(told) : "no answer") is { } found
@@ -352,13 +361,15 @@ internal sealed class ClusterChaos(
     }
 
     /// <param name="flaw">Null once all is as wanted.</param>
-    public async Task UntilAsync(string wanted, Func<string?> flaw)
+    public Task UntilAsync(string wanted, Func<string?> flaw) => WithinAsync(Patience, wanted, flaw);
+
+    private async Task WithinAsync(TimeSpan limit, string wanted, Func<string?> flaw)
     {
         for (var clock = Stopwatch.StartNew(); flaw() is { } found; await WatchAsync())
         {
-            if (clock.Elapsed > Patience)
+            if (clock.Elapsed > limit)
             {
-                load.Report(Wrong.Unhealed, wanted, $"{found} after {Patience.TotalSeconds} s");
+                load.Report(Wrong.Unhealed, wanted, $"{found} after {limit.TotalSeconds} s");
                 throw new RunIsOverException();
             }
         }
