@@ -50,9 +50,11 @@ public struct RequestTimes
         _spans[(int)work] = time.GetElapsedTime(DecodedAt, HandledAt) - waitedWithin;
         // A flush may be done before the connection has noted that the handler is.
         var readyAt = Math.Max(ReadyAt, HandledAt);
+        // An answer that is written at once counts from the handler's end, although its flush may be done just after that.
+        var answeredAt = Math.Max(AnsweredAt, readyAt);
         _spans[(int)RequestStage.FlushWait] += time.GetElapsedTime(HandledAt, readyAt);
-        _spans[(int)RequestStage.ResponseQueue] = time.GetElapsedTime(readyAt, AnsweredAt);
-        _spans[(int)RequestStage.Encode] = time.GetElapsedTime(AnsweredAt, EncodedAt);
+        _spans[(int)RequestStage.ResponseQueue] = time.GetElapsedTime(readyAt, answeredAt);
+        _spans[(int)RequestStage.Encode] = time.GetElapsedTime(answeredAt, EncodedAt);
     }
 
     [InlineArray(RequestStages.Count)]

@@ -55,6 +55,19 @@ public sealed class RequestTimesTests
         Assert.Equal((5, 0, 1), (times[RequestStage.Append].TotalMilliseconds, times[RequestStage.FlushWait].TotalMilliseconds, times[RequestStage.ResponseQueue].TotalMilliseconds));
     }
 
+    [Fact]
+    public void A_flush_that_is_done_just_after_the_handler_is_counted_once()
+    {
+        var times = new RequestTimes { ArrivedAt = At(0), StartedAt = At(0), DecodedAt = At(0) };
+        times.HandledAt = times.AnsweredAt = At(1);
+        times.ReadyAt = At(2);
+        times.EncodedAt = At(4);
+        times.Complete(RequestStage.Append, _time);
+        Assert.Equal(
+            new Dictionary<RequestStage, double> { [RequestStage.Append] = 1, [RequestStage.FlushWait] = 2, [RequestStage.Encode] = 4 },
+            Enum.GetValues<RequestStage>().Where(s => times[s] != TimeSpan.Zero).ToDictionary(s => s, s => times[s].TotalMilliseconds));
+    }
+
     /// <summary>A timestamp so many milliseconds after the one before it.</summary>
     private long At(int laterMs)
     {
