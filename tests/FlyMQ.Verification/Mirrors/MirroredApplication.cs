@@ -201,8 +201,9 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
                     producer.Produce(new TopicPartition(Transactional, partition), record);
                 }
 
-                // The records reach the log before an abort, and the transaction is open for most of the time.
+                // The transaction is open for most of the time.
                 _stopping.Token.WaitHandle.WaitOne(200);
+                Flush(producer);
                 Repeat(isAborted ? producer.AbortTransaction : producer.CommitTransaction);
                 Interlocked.Add(ref _transactions, isAborted ? 0 : 1);
             }
@@ -210,6 +211,16 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
             {
                 Repeat(producer.AbortTransaction);
             }
+        }
+    }
+
+    /// <summary>librdkafka would else abort a transaction that a killed coordinator has never begun, which is fatal to the producer (docs/clients.md).</summary>
+    private void Flush(IProducer<string, string?> producer)
+    {
+        var unsent = 1;
+        while (unsent > 0 && !_stopping.IsCancellationRequested)
+        {
+            unsent = producer.Flush(TimeSpan.FromSeconds(2));
         }
     }
 
