@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using FlyMQ.Verification.Model;
 
 namespace FlyMQ.Verification.Running;
@@ -5,6 +6,8 @@ namespace FlyMQ.Verification.Running;
 /// <summary>Starts the broker, and kills it, stops it, and kills it while it recovers, until the time is over. An interrupt cancels whatever it waits for.</summary>
 internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, LoadOptions options, Random random, CancellationToken interrupt) : IChaos
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+
     // Sizes of a journal's file and of the whole journal: small ones are written anew all the time.
     private static readonly (int File, int Journal)[] Journals = [(1 << 20, 2 << 20), (4 << 20, 16 << 20), (64 << 20, 256 << 20)];
 
@@ -19,6 +22,12 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
     /// <returns>Whether the broker runs at the end and it is worth to read the rest.</returns>
     public async Task<bool> DisturbAsync(Func<Task?> fault)
     {
+        // The time counts once the load runs. On a slow machine, starting could take all of it.
+        if (!await ProgressAsync(fault))
+        {
+            return false;
+        }
+
         var end = DateTime.UtcNow + options.Duration;
         while (DateTime.UtcNow < end && load.Findings.Count < options.MaxFindings)
         {
@@ -35,15 +44,8 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
                     }
                 }
 
-                await Task.Delay(50, interrupt);
-                if (fault() is { } failed)
+                if (!await WatchAsync(fault))
                 {
-                    await failed;
-                }
-
-                if (broker.HasEnded)
-                {
-                    load.Report(Wrong.Process, "a broker that runs", $"one that ended by itself\n{broker.LogTail()}");
                     return false;
                 }
             }
@@ -54,7 +56,7 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
             }
         }
 
-        return load.Findings.Count < options.MaxFindings;
+        return await ProgressAsync(fault);
     }
 
     public async Task<bool> KillAndStartAsync()
@@ -71,6 +73,45 @@ internal sealed class Chaos(BrokerUnderTest broker, SmallDisk? disk, Load load, 
         }
 
         return await StartAsync();
+    }
+
+    /// <summary>Waits for 1,000 more verified records, and until the load has fenced its first zombie.</summary>
+    /// <returns>False when the run is over.</returns>
+    private async Task<bool> ProgressAsync(Func<Task?> fault)
+    {
+        var before = Interlocked.Read(ref load.Tally.Verified);
+        var clock = Stopwatch.StartNew();
+        while (load.Findings.Count < options.MaxFindings && await WatchAsync(fault))
+        {
+            var (records, zombies) = (Interlocked.Read(ref load.Tally.Verified) - before, Interlocked.Read(ref load.Tally.ZombiesFenced));
+            if (records > 1000 && (zombies > 0 || options.Avoid.HasFlag(Avoid.Transactions)))
+            {
+                return true;
+            }
+
+            if (clock.Elapsed > Patience)
+            {
+                load.Report(Wrong.Unanswered, "a load that goes on", $"{records} new records and {zombies} fenced zombies after {Patience.TotalSeconds} s");
+                break;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Waits a moment, and throws the failure of a client.</summary>
+    /// <returns>False when the broker has ended by itself.</returns>
+    private async Task<bool> WatchAsync(Func<Task?> fault)
+    {
+        await Task.Delay(50, interrupt);
+        await (fault() ?? Task.CompletedTask);
+        if (!broker.HasEnded)
+        {
+            return true;
+        }
+
+        load.Report(Wrong.Process, "a broker that runs", $"one that ended by itself\n{broker.LogTail()}");
+        return false;
     }
 
     /// <returns>False when the broker does not start on the full disk.</returns>
