@@ -246,6 +246,10 @@ fi
 [ "$mode" = default ] && echo "Left out: what ./test.sh long runs. The time of each test is in $logs/times.txt."
 [ "$mode" = fast ] && echo "Left out: long tests, real clients, child processes, and the $(grep -vc '^#' $slow) test methods in $slow."
 
+# A verifying load that fails leaves its nodes' data and logs in the temporary folder, which ends with this script.
+for evidence in "$TMPDIR"/flymq-verify-*; do
+  [[ -e $results/failed && -d $evidence ]] && mv "$evidence" "$logs" && echo "== Moved to $logs: ${evidence##*/}"
+done
 # Failures come once more at the end, for a CI system may keep only the last lines.
 [ ! -e "$results/failed" ] || cat "$results/failed"
 cat "$results"/*.sum | awk '
