@@ -39,7 +39,9 @@ internal sealed class Producer(Load load, ProducerPlan plan, int number, Random 
     public async Task RunAsync(CancellationToken stop)
     {
         // A request by name that was given up could reach the next incarnation of its topic.
-        using var connections = new Connections(load, $"producer-{number}") { IsImpatient = load.Context.IsCluster && !plan.ByName };
+        // One with acks=0 could be overtaken by the next connection's, for a node that is starting holds both.
+        var mayGiveUp = !plan.ByName && plan.Promise != Promise.Nothing;
+        using var connections = new Connections(load, $"producer-{number}") { IsImpatient = load.Context.IsCluster && mayGiveUp };
         foreach (var partition in load.Topics.Choose(random, plan.Partitions))
         {
             _lanes.Add(partition.OpenLane(number, plan.Promise));

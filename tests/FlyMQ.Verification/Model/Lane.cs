@@ -70,7 +70,7 @@ internal sealed class Lane(PartitionLedger ledger, int producer, Promise promise
         if (batch is null || batch.FoundAt >= 0)
         {
             var (kind, found) = first >= _nextToSend ? (Wrong.Damaged, "records that were never sent") : (Wrong.Twice, "records that had been read, or could not come any more");
-            Ledger.Report(kind, offset, $"number {_nextToRead} of producer {Producer} or a later one", $"{found}: {first} to {first + count - 1}");
+            Ledger.Report(kind, offset, $"number {_nextToRead} of producer {Producer} ({Promise}) or a later one", $"{found}: {first} to {first + count - 1}");
             return false;
         }
 
