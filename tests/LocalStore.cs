@@ -5,7 +5,7 @@ using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Tests;
 
-/// <summary>A real MinIO or Garage on loopback, with one empty bucket and a static key.</summary>
+/// <summary>One empty bucket: a folder, or in a real MinIO or Garage on loopback, with a static key.</summary>
 internal sealed class LocalStore : IAsyncDisposable
 {
     public const string Bucket = "records",
@@ -23,8 +23,14 @@ internal sealed class LocalStore : IAsyncDisposable
 
     public string? CertificateFile { get; private set; }
 
+    /// <summary>The address of the folder that has the clusters, as a restore takes it.</summary>
+    public string Url => Kind == "folder" ? $"file://{BucketFolder}" : $"s3://{Bucket}/flymq";
+
     /// <summary>The keys of a broker that uses the bucket.</summary>
-    public Dictionary<string, string> Settings =>
+    public Dictionary<string, string> Settings => Kind == "folder" ? new() { ["tiering.url"] = Url } : SettingsOfS3;
+
+    // Earlier releases know these too.
+    private Dictionary<string, string> SettingsOfS3 =>
         new()
         {
             ["tiering.s3.bucket"] = Bucket,
@@ -35,21 +41,35 @@ internal sealed class LocalStore : IAsyncDisposable
             ["tiering.s3.certificate_file"] = CertificateFile ?? "",
         };
 
+    private string Kind { get; init; } = "";
+
+    private string BucketFolder => Path.Combine(Folder, Bucket);
+
+    private string Marker => Path.Combine(BucketFolder, "flymq-bucket");
+
     private string Host { get; init; } = "";
 
     private string Folder => _certificates.Folder;
 
-    /// <param name="kind">minio, minio-tls or garage.</param>
+    /// <param name="kind">folder, minio, minio-tls or garage.</param>
     /// <param name="host">Another address is for MinIO without TLS, in a network namespace of the test's.</param>
     public static async Task<LocalStore> StartAsync(string kind, string host = "127.0.0.1")
     {
+        if (kind == "folder")
+        {
+            var folder = new LocalStore { Kind = kind };
+            Directory.CreateDirectory(folder.BucketFolder);
+            folder.StartAgain();
+            return folder;
+        }
+
         var name = kind.Split('-')[0];
         var program = Programs.Find(name);
         Installed.Require(
             program is not null,
             $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there."
         );
-        var store = new LocalStore { Host = host };
+        var store = new LocalStore { Kind = kind, Host = host };
         try
         {
             await (name == "garage" ? store.StartGarageAsync(program) : store.StartMinioAsync(program, kind != name));
@@ -62,8 +82,14 @@ internal sealed class LocalStore : IAsyncDisposable
         }
     }
 
+    /// <summary>A folder then looks like a mount point without its file system.</summary>
     public async Task KillAsync()
     {
+        if (Kind == "folder")
+        {
+            File.Delete(Marker);
+        }
+
         if (_server is not null)
         {
             _server.Kill();
@@ -74,7 +100,16 @@ internal sealed class LocalStore : IAsyncDisposable
     }
 
     /// <summary>Does not wait until it answers.</summary>
-    public void StartAgain() => _server = Process.Start(_start!);
+    public void StartAgain()
+    {
+        if (Kind == "folder")
+        {
+            File.WriteAllBytes(Marker, []);
+            return;
+        }
+
+        _server = Process.Start(_start!);
+    }
 
     public async ValueTask DisposeAsync()
     {

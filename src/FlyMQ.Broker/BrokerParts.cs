@@ -127,10 +127,8 @@ public sealed record BrokerParts
     /// <summary>Makes the bucket of tiered storage, at its first use. The broker disposes it. Null without one, and no topic can be tiered then.</summary>
     internal Func<IObjectStore>? NewObjectStore { get; init; }
 
-    internal string BucketName { get; init; } = "";
-
-    /// <summary>The folder of all keys in that bucket.</summary>
-    internal string ObjectPrefix { get; init; } = "";
+    /// <summary>That bucket, and the folder of all keys in it.</summary>
+    internal BucketAddress BucketAddress { get; init; } = new(StoreKind.S3, "", "");
 
     /// <summary>Null for the defaults.</summary>
     internal TieringOptions? Tiering { get; init; }
@@ -138,7 +136,7 @@ public sealed record BrokerParts
     /// <summary>The limits of the log cleaner as they are now. They hold for compaction in the bucket too.</summary>
     internal Func<Storage.Compaction.CleanerOptions>? CleanerNow { get; init; }
 
-    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketName, ObjectPrefix, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow };
+    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketAddress, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow };
 
     /// <summary>Encrypts the credentials of mirrors.</summary>
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);

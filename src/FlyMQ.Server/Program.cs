@@ -8,7 +8,6 @@ using FlyMQ.Observability.Health;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Logging;
 using FlyMQ.Server.Running;
-using FlyMQ.Tiering.S3;
 
 var memoryBytes = MemoryLimit.OfProcess();
 var work = new WorkLimits(memoryBytes, Environment.ProcessorCount);
@@ -35,7 +34,7 @@ var code = await CommandLine.RunAsync(args, output, async (options, warnings) =>
     using var signals = new Signals();
     var (stream, isRedirected) = options.Logging.ToStandardOutput ? (Console.OpenStandardOutput(), Console.IsOutputRedirected) : (Console.OpenStandardError(), Console.IsErrorRedirected);
     using var logs = new BrokerLogs(stream, options.Logging, !isRedirected, TimeProvider.System) { HeapIsFull = Platform.Process.EndForFullHeap };
-    var process = new BrokerProcess(options with { OpenBucket = bucket => new S3Store(bucket, TimeProvider.System) }, warnings, logs, Platform.Process.OpenOutput(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
+    var process = new BrokerProcess(options with { OpenBucket = _ => Stores.Open(options, TimeProvider.System) }, warnings, logs, Platform.Process.OpenOutput(), environment.GetValueOrDefault(ServiceNotifier.Variable), TimeProvider.System);
     return await process.RunAsync(
         (started, loggers, watch, failed, cancellation) => BrokerHost.StartAsync(started, loggers, logs.Levels, watch, failed, cancellation), signals.Asked);
 });

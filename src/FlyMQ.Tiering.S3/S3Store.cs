@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.InteropServices;
 using Amazon.S3;
 using Amazon.S3.Model;
 
@@ -8,13 +7,8 @@ namespace FlyMQ.Tiering.S3;
 /// <summary>A bucket of AWS or of another store with S3's API. The SDK is loaded at the first call.</summary>
 internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObjectStore
 {
-    /// <summary>A call has this long, and more for its bytes.</summary>
-    internal static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
-
-    private const int SlowestBytesPerSecond = 256 << 10;
-
-    /// <summary>The store copies an object by itself, and answers when it is done.</summary>
-    private const int LargestCopyBytes = 128 << 20;
+    private readonly StoreCalls _calls = new(bucket.Address, time, S3Failures.CauseOf, S3Failures.Explain);
+    private readonly S3Uploads _uploads = new(bucket);
 
     // A failure is not kept, because somebody may mend the file of certificates.
     private readonly Lazy<AmazonS3Client> _client = new(
@@ -22,7 +16,7 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
         LazyThreadSafetyMode.PublicationOnly
     );
 
-    private bool IsEncrypted => bucket.Endpoint is not { Scheme: "http" };
+    public bool KeepsVersions { get; private set; }
 
     public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         CallAsync(
@@ -31,19 +25,10 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
             content.Length,
             async (client, ending) =>
             {
-                var bytes = MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray();
-                using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
-                var request = new PutObjectRequest
-                {
-                    BucketName = bucket.Name,
-                    Key = key,
-                    InputStream = stream,
-                    ContentType = "application/octet-stream",
-                    UseChunkEncoding = false,
-                    // TLS guards the bytes on their way. Without it, the store checks their signature.
-                    DisablePayloadSigning = IsEncrypted,
-                };
-                return RequireS3(await client.PutObjectAsync(request, ending).ConfigureAwait(false), r => r.ETag);
+                var answer = await _uploads.PutAsync(client, key, content, ending).ConfigureAwait(false);
+                // A bucket whose versioning is suspended answers with this word.
+                KeepsVersions = answer.VersionId is not (null or "" or "null");
+                return RequireS3(answer, r => r.ETag);
             },
             cancellation
         );
@@ -99,7 +84,7 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
         CallAsync(
             "Copying",
             sourceKey,
-            LargestCopyBytes,
+            StoreCalls.LargestCopyBytes,
             async (client, ending) =>
                 RequireS3(
                     await client
@@ -166,38 +151,11 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
         return count;
     }
 
-    private async Task<T> CallAsync<T>(
+    private Task<T> CallAsync<T>(
         string verb,
         string key,
         int bytes,
         Func<AmazonS3Client, CancellationToken, Task<T>> call,
         CancellationToken cancellation
-    )
-    {
-        var limit = CallTimeout + TimeSpan.FromSeconds(bytes / SlowestBytesPerSecond);
-        using var timeout = new CancellationTokenSource(limit, time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        try
-        {
-            // A fetch calls on a thread that polls clients' sockets, and the SDK may block to find its credentials.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            return await call(_client.Value, ending.Token).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            // The SDK lets the exceptions of sockets, TLS, XML and its credentials through, in many types.
-            cancellation.ThrowIfCancellationRequested();
-            throw S3Failures.Of(
-                timeout.IsCancellationRequested
-                    ? new TimeoutException($"No answer within {limit.TotalSeconds:0} s.")
-                    : error,
-                $"{verb} s3://{bucket.Name}/{key}"
-            );
-        }
-        finally
-        {
-            // An object's last bytes arrive on such a thread too. The caller must not check or compact them there.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        }
-    }
+    ) => _calls.RunAsync(verb, key, bytes, ending => call(_client.Value, ending), cancellation);
 }

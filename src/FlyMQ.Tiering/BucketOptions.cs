@@ -3,11 +3,15 @@ namespace FlyMQ.Tiering;
 /// <summary>Where a bucket is, and how to log in to it.</summary>
 internal sealed record BucketOptions
 {
-    /// <summary>Null without tiered storage.</summary>
+    public StoreKind Kind { get; init; }
+
+    /// <summary>The bucket's name, or a folder's path. Null without tiered storage.</summary>
     public string? Name { get; init; }
 
     /// <summary>The folder of all keys, without slashes around it. Empty for the whole bucket.</summary>
     public string Prefix { get; init; } = "flymq";
+
+    public BucketAddress Address => new(Kind, Name ?? "", Prefix);
 
     /// <summary>Null for AWS.</summary>
     public Uri? Endpoint { get; init; }
@@ -27,5 +31,5 @@ internal sealed record BucketOptions
     public string? CertificateFile { get; init; }
 
     // A record would print its secret.
-    public override string ToString() => $"s3://{Name}/{Prefix}";
+    public override string ToString() => Address.ToString();
 }

@@ -10,11 +10,18 @@ namespace FlyMQ.Tiering;
 /// </remarks>
 internal interface IObjectStore : IDisposable
 {
-    /// <summary>Stores an object whole or not at all. Reads and listings show it once the call has succeeded.</summary>
-    /// <param name="content">Not touched after the call has ended.</param>
+    /// <summary>Whether the store has answered a write with the id of a version. It then keeps what is deleted.</summary>
+    bool KeepsVersions => false;
+
+    /// <summary>
+    /// Stores an object whole or not at all, and has the store check its bytes. Reads and listings show it once the call
+    /// has succeeded.
+    /// </summary>
+    /// <param name="content">May be reused after the call has ended.</param>
     Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation);
 
     /// <summary>Fills a buffer, which is not empty, with an object's bytes from a position on.</summary>
+    /// <param name="buffer">A call that has failed may still write the object's bytes into it.</param>
     /// <returns>The bytes read. They are fewer only if the object ends there, and 0 at or beyond its end.</returns>
     Task<int> GetAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellation);
 

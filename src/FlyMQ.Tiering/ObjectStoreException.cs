@@ -16,9 +16,39 @@ internal enum ObjectFault
     Damaged,
 }
 
+/// <summary>What an operator has to look at after a store has failed.</summary>
+internal enum StoreCause
+{
+    /// <summary>The store is busy or broken, or does not keep its promises.</summary>
+    Store,
+    Address,
+    Handshake,
+    Certificate,
+    Region,
+    Bucket,
+    Key,
+    Secret,
+    Right,
+    Clock,
+    MissingObject,
+}
+
 /// <param name="message">Names the object and the reason. It is logged, so it has no secret.</param>
 internal sealed class ObjectStoreException(ObjectFault fault, string message, Exception? cause = null)
     : IOException(message, cause)
 {
+    public ObjectStoreException(StoreCause cause, string message, Exception? inner = null)
+        : this(FaultOf(cause), message, inner) => Cause = cause;
+
     public ObjectFault Fault => fault;
+
+    public StoreCause Cause { get; }
+
+    private static ObjectFault FaultOf(StoreCause cause) =>
+        cause switch
+        {
+            StoreCause.MissingObject => ObjectFault.Missing,
+            StoreCause.Address or StoreCause.Store => ObjectFault.Unreachable,
+            _ => ObjectFault.Refused,
+        };
 }

@@ -120,13 +120,14 @@ internal sealed class TierServices : IAsyncDisposable
 internal sealed record TierSettings(
     int NodeId,
     Func<IObjectStore>? NewStore,
-    string BucketName,
-    string Prefix,
+    BucketAddress Address,
     TieringOptions Options,
     ProducerOptions Producers,
     TimeProvider Time,
     ILogger Logger
 )
 {
+    public string Prefix => Address.Prefix;
+
     public Func<CleanerOptions>? CleanerNow { get; init; }
 }

@@ -32,12 +32,12 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
     {
         RequireNewTopic(metadata.Image);
         using var store = settings.NewStore?.Invoke()
-            ?? throw Bad("This node's settings name no bucket (tiering.s3.bucket).");
+            ?? throw Bad("This node's settings name no bucket (tiering.url).");
         var keys = new ObjectKeys(settings.Prefix, metadata.Image.ClusterId);
         var own = new Bucket(() => store, keys, () => metadata.Image, cancellation);
         var other = From is null
             ? null
-            : await RestoreSource.OpenAsync(store, settings.BucketName, From, cancellation).ConfigureAwait(false);
+            : await RestoreSource.OpenAsync(store, settings.Address, From, cancellation).ConfigureAwait(false);
         // The sweep may delete what this cluster's own catalog names, so its image counts.
         other = other?.Bucket.Keys.Root == keys.Root ? null : other;
         var bucket = other?.Bucket ?? own;
@@ -53,7 +53,7 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
             ForeignVersion = other?.Catalog.Version ?? 0,
         };
         var points = await RestorePoint.OfAsync(bucket, [source]).ConfigureAwait(false);
-        var address = $"s3://{settings.BucketName}/{bucket.Keys.Root}";
+        var address = settings.Address.Of(bucket.Keys.Root);
         var result = IsDryRun
             ? MetadataStateMachine.Apply(metadata.Image, command with { Limits = metadata.Limits }).Result
             : await new AuditedChanges(metadata, audit)

@@ -9,7 +9,7 @@ internal static class RestoreCommand
 {
     public static ApiCommand Create()
     {
-        var from = Inputs.Text("--from", "s3://…", "Another cluster's folder in the same bucket. Else this cluster.");
+        var from = Inputs.Text("--from", "URL", "Another cluster's folder in the same bucket. Else this cluster.");
         var name = Inputs.Text("--as", "name", "The new topic's name. Else the same.");
         var deleted = Inputs.Flag("--deleted", "Takes the deleted topic even if a tiered one has its name now.");
         return new(

@@ -51,7 +51,7 @@ internal static class TieringCommands
     {
         if (tiering is { HasBucket: false, Problems: [] } && topics == 0)
         {
-            return new Report().Line("No topic can be tiered, because this node has no tiering.s3.bucket.");
+            return new Report().Line("No topic can be tiered, because this node has no tiering.url.");
         }
 
         var report = new Report().Facts(

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace FlyMQ.Client.Admin;
 
-/// <param name="From">Another cluster in the configured bucket, as <c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. Null for this cluster.</param>
+/// <param name="From">Another cluster in the configured bucket, such as <c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. Null for this cluster.</param>
 /// <param name="As">The new topic's name. Null for the same.</param>
 /// <param name="Deleted">Takes the deleted topic even if a tiered one has its name now.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -304,7 +304,7 @@ internal sealed class BrokerHost : IRunningBroker
         {
             SchemaChecks = (topic, asked) => new TopicCheck(topic, asked, _metadata, codecs, hidesNames: options.Authorization is not null),
             NewObjectStore = options is { Bucket.Name: not null, OpenBucket: { } open } ? () => open(options.Bucket) : null,
-            BucketName = options.Bucket.Name ?? "", ObjectPrefix = options.Bucket.Prefix, Tiering = options.Tiering, CleanerNow = storage.CleanerNow,
+            BucketAddress = options.Bucket.Address, Tiering = options.Tiering, CleanerNow = storage.CleanerNow,
             SourceSeal = new(options.Cluster.IsCluster ? ClusterStart.SecretOf(options.Cluster, _files) : null),
             IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
             HasCrashed = mayLackRecords, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,

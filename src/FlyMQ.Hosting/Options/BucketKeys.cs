@@ -5,10 +5,7 @@ namespace FlyMQ.Hosting.Options;
 
 internal static class BucketKeys
 {
-    public static readonly OptionSection Section = new(
-        "tiering.s3",
-        "The bucket of tiered storage, at AWS or in any store with S3's API. Give all nodes the same one. `flymq config check` tries it."
-    );
+    public static readonly OptionSection Section = new("tiering.s3", "A bucket at AWS, or in any store with S3's API.");
 
     private static readonly BucketOptions Defaults = new();
 
@@ -18,14 +15,14 @@ internal static class BucketKeys
             text.Length is >= 3 and <= 255 && text.All(IsOfName)
         ),
         null,
-        "The name of a bucket that exists. Without it, no topic can be tiered."
+        "The name of a bucket that exists. This key and the next are another way to write tiering.url."
     );
 
     public static readonly OptionKey<string> Prefix = Section.Key(
         "prefix",
         Text("up to 256 letters, digits, '.', '_' and '-', with '/' between folders; or nothing", IsPrefix),
         Defaults.Prefix,
-        "The folder in the bucket. Each cluster has a folder of its own in it, so several can share it."
+        "The folder in that bucket."
     );
 
     public static readonly OptionKey<string?> Endpoint = Section.Key(
@@ -82,8 +79,9 @@ internal static class BucketKeys
     public static BucketOptions Read(OptionValues values) =>
         new()
         {
-            Name = values.Get(Bucket),
-            Prefix = values.Get(Prefix).Trim('/'),
+            Kind = values.Get(TieringKeys.Url)?.Kind ?? StoreKind.S3,
+            Name = values.Get(TieringKeys.Url)?.Name ?? values.Get(Bucket),
+            Prefix = values.Get(TieringKeys.Url)?.Prefix ?? values.Get(Prefix).Trim('/'),
             Endpoint = values.Get(Endpoint) is { } endpoint ? new Uri(endpoint) : null,
             Region = values.Get(Region),
             UsesPathStyle = values.Get(PathStyle),
@@ -97,7 +95,10 @@ internal static class BucketKeys
     public static string? ProblemOf(OptionValues values) =>
         Read(values) switch
         {
-            { Name: null } => null,
+            _ when values.Get(TieringKeys.Url) is not null
+                    && (values.Get(Bucket) is not null || values.Get(Prefix) != Prefix.Default) =>
+                $"names the bucket and its folder; accepted: without {Bucket.Name} and {Prefix.Name}",
+            { Name: null } or { Kind: StoreKind.Folder } => null,
             { Endpoint: null, Region: null } =>
                 $"needs its place; accepted: with {Region.Name} for AWS, or with {Endpoint.Name}",
             { UsesPlatformCredentials: true, AccessKeyId: null, SecretAccessKey: null }
@@ -113,11 +114,8 @@ internal static class BucketKeys
     private static bool IsOneWord(string text) => text.All(letter => letter is > ' ' and <= '~');
 
     private static bool IsPrefix(string text) =>
-        text.Length <= 256
-        && (
-            text.Trim('/').Length == 0
-            || text.Trim('/').Split('/').All(folder => folder is not ("" or "." or "..") && folder.All(IsOfName))
-        );
+        text.Length <= BucketAddress.MaxPrefixLength
+        && (text.Trim('/').Length == 0 || text.Trim('/').Split('/').All(BucketAddress.IsName));
 
     private sealed class EndpointType : OptionType<string?>
     {

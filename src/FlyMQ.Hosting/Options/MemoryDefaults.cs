@@ -42,7 +42,7 @@ internal static class MemoryDefaults
         var settings = new List<OptionSetting>();
         foreach (var (key, part) in Shares)
         {
-            var makesRoom = key == OffsetKeys.MemoryBytes && values.GetValueOrDefault(BucketKeys.Bucket) is not null;
+            var makesRoom = key == OffsetKeys.MemoryBytes && (values.GetValueOrDefault(TieringKeys.Url) ?? values.GetValueOrDefault(BucketKeys.Bucket)) is not null;
 
             // Whole MiB, and no less than any key accepts.
             var bytes = Math.Max(8, memoryBytes / (makesRoom ? PartOfOffsetsWithTrash : part) / Mebi) * Mebi;

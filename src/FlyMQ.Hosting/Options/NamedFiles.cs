@@ -48,7 +48,7 @@ internal static class NamedFiles
         [
             (TlsKeys.Section, options.Tls.ForAdmin || options.Listeners.Any(l => l.Protocol.IsEncrypted)),
             (OAuthKeys.Section, options.Sasl.Mechanisms.Contains(SaslOptions.Bearer)),
-            (BucketKeys.Section, options.Bucket.Name is not null),
+            (BucketKeys.Section, options.Bucket is { Name: not null, Kind: Tiering.StoreKind.S3 }),
             (ClusterKeys.Section, options.Cluster.IsCluster),
             (TracingKeys.Section, options.Tracing.Enabled),
             (OtlpMetricsKeys.Section, options.OtlpMetrics.Enabled),

@@ -21,7 +21,8 @@ internal static class OptionRules
         CheckClientCertificate(values.Get(ClientMetricsKeys.Forward.Endpoint) is not null, ClientMetricsKeys.Forward, values, Refuse);
         if (BucketKeys.ProblemOf(values) is { } problem)
         {
-            Refuse(BucketKeys.Bucket, values.Text(BucketKeys.Bucket), problem);
+            var key = values.Get(TieringKeys.Url) is null ? (OptionKey)BucketKeys.Bucket : TieringKeys.Url;
+            Refuse(key, values.Text(key), problem);
         }
     }
 

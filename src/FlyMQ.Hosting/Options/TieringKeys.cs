@@ -16,6 +16,14 @@ internal static class TieringKeys
 
     private static readonly TieringOptions Defaults = new();
 
+    public static readonly OptionKey<BucketAddress?> Url = Section.Key(
+        "url",
+        new AddressType(),
+        null,
+        "The bucket, and the folder in it. Give all nodes the same one. Each cluster has a folder of its own there, so several can share it. "
+            + "Without a bucket, no topic can be tiered. `flymq config check` tries it."
+    );
+
     public static readonly OptionKey<long> MaxLagMs = Section.Key(
         "max_lag_ms",
         Long(0, YearMs),
@@ -71,4 +79,24 @@ internal static class TieringKeys
             SweepIntervalMs = values.Get(SweepIntervalMs),
             TrashMs = values.Get(TrashHours) * HourMs,
         };
+
+    private sealed class AddressType : OptionType<BucketAddress?>
+    {
+        public override OptionForm Form => OptionForm.Text;
+
+        public override string Accepted => "s3://BUCKET[/PREFIX] or file:///FOLDER";
+
+        public override bool TryRead(string text, out BucketAddress? value)
+        {
+            value = BucketAddress.ParseOrNull(text);
+            return text.Length == 0
+                || value is { Kind: StoreKind.Folder }
+                || value is { Name.Length: >= 3 and <= 255, Prefix.Length: <= BucketAddress.MaxPrefixLength };
+        }
+
+        public override string Write(BucketAddress? value) => value?.ToString() ?? "";
+
+        // Other tools take the key in the address.
+        public override string Shown(string text) => text.AsSpan().ContainsAny('@', '?') ? OptionEntry.Masked : text;
+    }
 }

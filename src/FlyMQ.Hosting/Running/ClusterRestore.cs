@@ -64,7 +64,7 @@ internal sealed class ClusterRestore
         }
 
         RequireEmpty(options, files);
-        var source = await RestoreSource.OpenAsync(store, options.Bucket.Name!, address, cancellation);
+        var source = await RestoreSource.OpenAsync(store, options.Bucket.Address, address, cancellation);
         var topics = source.Catalog.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal);
         return new ClusterRestore(options, quorum, files)
         {

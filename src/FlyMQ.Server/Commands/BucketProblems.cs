@@ -1,5 +1,6 @@
+using FlyMQ.Hosting.Buckets;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Tiering.S3;
+using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Commands;
 
@@ -7,39 +8,52 @@ namespace FlyMQ.Server.Commands;
 internal static class BucketProblems
 {
     /// <param name="config">A configuration without problems.</param>
-    public static async Task<List<ConfigProblem>> OfAsync(EffectiveConfig config)
+    /// <returns>It with the bucket's problem and warnings.</returns>
+    public static async Task<EffectiveConfig> AddToAsync(EffectiveConfig config)
     {
         var bucket = config.Options!.Bucket;
         if (bucket.Name is null)
         {
-            return [];
+            return config;
         }
 
-        using var store = new S3Store(bucket, TimeProvider.System);
-        var problem = await BucketCheck.ProblemOfAsync(
-            store,
-            bucket.Prefix,
-            TimeProvider.System,
-            CancellationToken.None
-        );
-        if (problem is not var (cause, text))
+        using var store = Stores.Open(config.Options, TimeProvider.System);
+        var problem = await BucketCheck.ProblemOfAsync(store, bucket.Prefix, TimeProvider.System, default);
+        if (store.KeepsVersions)
         {
-            return [];
+            var warning =
+                $"The bucket {bucket.Name} has versioning, so deleted records stay in it and cost money. "
+                + "Switch that off, or let a lifecycle rule delete the versions that are no longer current.";
+            config = config with { Warnings = [.. config.Warnings, warning] };
         }
 
-        OptionKey key = cause switch
+        if (problem is null)
         {
-            S3Cause.Address or S3Cause.Handshake or S3Cause.Store when bucket.Endpoint is not null =>
-                BucketKeys.Endpoint,
-            S3Cause.Address or S3Cause.Region => BucketKeys.Region,
-            S3Cause.Certificate => BucketKeys.CertificateFile,
-            S3Cause.Key or S3Cause.Secret or S3Cause.Right when bucket.UsesPlatformCredentials =>
-                BucketKeys.PlatformCredentials,
-            S3Cause.Key or S3Cause.Right => BucketKeys.AccessKeyId,
-            S3Cause.Secret => BucketKeys.SecretAccessKey,
-            _ => BucketKeys.Bucket,
-        };
-        var entry = config.Entries.First(entry => entry.Key == key);
-        return [new ConfigProblem(key.Name, entry.Shown, entry.Source, text)];
+            return config;
+        }
+
+        var hasUrl = EntryOf(TieringKeys.Url).Text.Length > 0;
+        var entry = EntryOf(KeyOrNull(bucket, problem.Cause) ?? (hasUrl ? TieringKeys.Url : BucketKeys.Bucket));
+        return config with { Problems = [new(entry.Key.Name, entry.Shown, entry.Source, problem.Message)] };
+
+        OptionEntry EntryOf(OptionKey key) => config.Entries.First(each => each.Key == key);
     }
+
+    /// <summary>Null for the key that names the bucket.</summary>
+    private static OptionKey? KeyOrNull(BucketOptions bucket, StoreCause cause) =>
+        bucket.Kind == StoreKind.S3 ? KeyOfS3OrNull(bucket, cause) : null;
+
+    private static OptionKey? KeyOfS3OrNull(BucketOptions bucket, StoreCause cause) =>
+        cause switch
+        {
+            StoreCause.Address or StoreCause.Handshake or StoreCause.Store when bucket.Endpoint is not null =>
+                BucketKeys.Endpoint,
+            StoreCause.Address or StoreCause.Region => BucketKeys.Region,
+            StoreCause.Certificate => BucketKeys.CertificateFile,
+            StoreCause.Key or StoreCause.Secret or StoreCause.Right when bucket.UsesPlatformCredentials =>
+                BucketKeys.PlatformCredentials,
+            StoreCause.Key or StoreCause.Right => BucketKeys.AccessKeyId,
+            StoreCause.Secret => BucketKeys.SecretAccessKey,
+            _ => null,
+        };
 }

@@ -38,7 +38,7 @@ internal static class CommandLine
         {
             var loaded = starts ? await NetworkWait.LoadAsync(() => Load(parsed, config, flags, output), output) : Load(parsed, config, flags, output);
             loaded = opensFiles && loaded.Problems.Count == 0 ? loaded with { Problems = NamedFiles.ProblemsOf(loaded) } : loaded;
-            loaded = opensFiles && loaded.Problems.Count == 0 ? loaded with { Problems = await BucketProblems.OfAsync(loaded) } : loaded;
+            loaded = opensFiles && loaded.Problems.Count == 0 ? await BucketProblems.AddToAsync(loaded) : loaded;
             if (loaded.Problems.Count == 0)
             {
                 return await then(loaded);

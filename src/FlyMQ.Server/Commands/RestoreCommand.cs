@@ -7,11 +7,10 @@ using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Restoring;
-using FlyMQ.Tiering.S3;
 
 namespace FlyMQ.Server.Commands;
 
-/// <summary><c>flymq restore --from s3://…</c>.</summary>
+/// <summary><c>flymq restore --from URL</c>.</summary>
 internal static class RestoreCommand
 {
     /// <param name="withOptions">Loads the configuration, and calls the function if it is good. Returns the exit code.</param>
@@ -23,7 +22,7 @@ internal static class RestoreCommand
         var from = new Option<string>("--from")
         {
             Description = "The lost cluster's folder. Its id may be left out if the prefix has no other cluster.",
-            HelpName = "s3://BUCKET/PREFIX/CLUSTER_ID",
+            HelpName = "URL/CLUSTER_ID",
             Required = true,
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Says what would come back, and changes nothing." };
@@ -40,14 +39,12 @@ internal static class RestoreCommand
             {
                 if (options.Bucket.Name is null)
                 {
-                    output.Error.WriteLine(
-                        "flymq: A restore needs the settings of the bucket, tiering.s3.bucket first."
-                    );
+                    output.Error.WriteLine("flymq: A restore needs the settings of the bucket, tiering.url first.");
                     return CommandLine.BadConfiguration;
                 }
 
                 var errors = TextWriter.Synchronized(output.Error);
-                using var store = new PatientReads(new S3Store(options.Bucket, output.Time), failure =>
+                using var store = new PatientReads(Stores.Open(options, output.Time), failure =>
                 {
                     errors.WriteLine($"warning: {failure.Message} It is tried again.");
                     return Task.Delay(TimeSpan.FromSeconds(1), output.Time);
@@ -103,7 +100,7 @@ internal static class RestoreCommand
                     )
             );
             output.Out.WriteLine(
-                $"Keep s3://{options.Bucket.Name}/{restore.Source.Bucket.Keys.Root} until the cluster has copied its "
+                $"Keep {options.Bucket.Address.Of(restore.Source.Bucket.Keys.Root)} until the cluster has copied its "
                     + "objects: flymq_tiering_restoring_partitions is 0 then."
             );
             return CommandLine.Ok;

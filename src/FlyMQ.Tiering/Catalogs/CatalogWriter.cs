@@ -181,7 +181,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             throw new ObjectStoreException(
                 ObjectFault.Refused,
                 $"{Bucket.Keys.Root} has neither the cluster's last catalog nor its last upload. Check this node's "
-                    + $"tiering.s3.bucket and tiering.s3.prefix. If the objects are lost, delete their records. {e.Message}",
+                    + $"tiering.url, or tiering.s3.bucket and its prefix. If the objects are lost, delete their records. {e.Message}",
                 e
             );
         }

@@ -21,19 +21,17 @@ internal sealed record RestoreSource(
     DateTimeOffset WrittenAt
 )
 {
-    private const string Scheme = "s3://";
     private const int MaxFolders = 100;
-    private const int MaxAddressLength = 600;
 
-    /// <param name="address"><c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. The id may be left out if the prefix has one cluster.</param>
+    /// <param name="address">A cluster's folder in that bucket. The id may be left out if the prefix has one cluster.</param>
     public static async Task<RestoreSource> OpenAsync(
         IObjectStore store,
-        string bucketName,
+        BucketAddress configured,
         string address,
         CancellationToken cancellation
     )
     {
-        var folder = FolderOf(address, bucketName);
+        var folder = FolderOf(address, configured);
         Bucket BucketAt(string root) => new(() => store, new ObjectKeys(root), () => ClusterImage.Empty, cancellation);
         var found = await NewestAsync(BucketAt(folder)).ConfigureAwait(false) is { } named
             ? [named]
@@ -43,16 +41,16 @@ internal sealed record RestoreSource(
             throw found.Count == 0
                 ? new RestoreException(
                     ErrorCode.ResourceNotFound,
-                    $"{Scheme}{bucketName}/{folder} has no catalog of a cluster. "
-                        + $"Name the folder of tiering.s3.prefix, or one in it: {Scheme}{bucketName}/PREFIX/CLUSTER_ID"
+                    $"{configured.Of(folder)} has no catalog of a cluster. "
+                        + $"Name the address in the settings of its nodes, or its folder there: {configured.SourceForm}"
                 )
                 : Bad(
-                    $"{Scheme}{bucketName}/{folder} has several clusters. Name one of them:"
+                    $"{configured.Of(folder)} has several clusters. Name one of them:"
                         + string.Concat(
                             found
                                 .OrderByDescending(each => each.Stored.WrittenAt)
                                 .Select(each =>
-                                    $"\n  {Scheme}{bucketName}/{each.Bucket.Keys.Root}  (last catalog {each.Stored.WrittenAt:u})"
+                                    $"\n  {configured.Of(each.Bucket.Keys.Root)}  (last catalog {each.Stored.WrittenAt:u})"
                                 )
                         )
                 );
@@ -79,27 +77,11 @@ internal sealed record RestoreSource(
     private static RestoreException Bad(string message) => new(ErrorCode.InvalidRequest, message);
 
     /// <returns>Empty, or with a slash at its end.</returns>
-    private static string FolderOf(string address, string bucketName)
-    {
-        var parts = address.StartsWith(Scheme, StringComparison.Ordinal)
-            ? address[Scheme.Length..].TrimEnd('/').Split('/')
-            : [];
-        if (parts.Length == 0 || address.Length > MaxAddressLength || !Array.TrueForAll(parts, IsName))
-        {
-            throw Bad($"The source is no address in a bucket. Accepted: {Scheme}{bucketName}/PREFIX[/CLUSTER_ID]");
-        }
-
-        return parts[0] == bucketName
-            ? string.Concat(parts[1..].Select(part => part + "/"))
-            : throw Bad(
-                $"The source is in the bucket {parts[0]}, and tiering.s3.bucket is {bucketName}. "
-                    + "A restore stays within the configured bucket."
-            );
-    }
-
-    // A client would resolve dots, and so leave the bucket.
-    private static bool IsName(string part) =>
-        part is not ("" or "." or "..") && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
+    private static string FolderOf(string address, BucketAddress configured) =>
+        configured.KeysAtOrNull(
+            BucketAddress.ParseOrNull(address)
+                ?? throw Bad($"The source is no address in a bucket. Accepted: {configured.SourceForm}")
+        ) ?? throw Bad($"The source is not in {configured.Of("")}. A restore stays within the configured bucket.");
 
     private static async Task<Found?> NewestAsync(Bucket bucket)
     {
@@ -125,7 +107,7 @@ internal sealed record RestoreSource(
             {
                 if (
                     KafkaUuid.TryParse(name, out _)
-                    && IsName(name)
+                    && BucketAddress.IsName(name)
                     && await NewestAsync(bucketAt($"{folder}{name}/")).ConfigureAwait(false) is { } found
                 )
                 {

@@ -109,7 +109,7 @@ internal sealed class TieredBroker : ShareBroker
         {
             Advertised = parts.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
             NewObjectStore = () => Store,
-            ObjectPrefix = "brokers",
+            BucketAddress = new(StoreKind.S3, "records", "brokers"),
             Tiering = Options,
             CleanerNow = static () => new() { BackoffMs = 10 },
         };

@@ -19,12 +19,24 @@ public sealed class BucketKeysTests
     [InlineData("endpoint=http://localhost/records", "without the bucket")]
     [InlineData("prefix=a/../b", "between folders")]
     [InlineData("secret_access_key=hunter2\nx", "without spaces")]
+    [InlineData(".url=/mnt/records", "file:///FOLDER")]
+    [InlineData(".url=file://mnt/records", "file:///FOLDER")]
+    [InlineData(".url=file:///mnt/../records", "file:///FOLDER")]
+    [InlineData(".url=file:///", "file:///FOLDER")]
+    [InlineData(".url=s3://id:hunter2@records", "s3://BUCKET")]
+    [InlineData(".url=s3://records/flymq region=r", "needs one kind of credentials")]
+    [InlineData(".url=file:///mnt/records bucket=records", "without tiering.s3.bucket")]
+    [InlineData(".url=file:///mnt/records prefix=other", "without tiering.s3.bucket")]
     public async Task Settings_that_cannot_work_are_refused_without_their_secret(string settings, string reason)
     {
         using var output = new StringWriter();
 
         var code = await CommandLine.RunAsync(
-            ["config", "print", .. settings.Split(' ').Select(setting => $"--tiering.s3.{setting}")],
+            [
+                "config",
+                "print",
+                .. settings.Split(' ').Select(setting => $"--tiering{(setting[0] == '.' ? "" : ".s3.")}{setting}"),
+            ],
             new CommandOutput(output, output, new Dictionary<string, string>()),
             (_, _) => throw new InvalidOperationException("The broker must not run.")
         );

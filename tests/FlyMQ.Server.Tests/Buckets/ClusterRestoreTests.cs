@@ -128,7 +128,11 @@ public sealed class ClusterRestoreTests : IDisposable
         Assert.Contains("of __consumer_offsets: 1.", (await lacking.RestoreAsync()).Text, StringComparison.Ordinal);
 
         async Task<long?> SavedAsync() =>
-            (await (await RestoreSource.OpenAsync(_store, "records", TieredNode.Prefix, default)).GroupsAsync())
+            (
+                await (
+                    await RestoreSource.OpenAsync(_store, TieredNode.Address, TieredNode.Prefix, default)
+                ).GroupsAsync()
+            )
                 .Values.SelectMany(groups => groups)
                 .SingleOrDefault()
                 ?.Offsets.Single()
@@ -286,7 +290,11 @@ public sealed class ClusterRestoreTests : IDisposable
         await lost.UntilSavedAsync(Topic, end: 2);
         await Until.TrueAsync(
             async () =>
-                (await (await RestoreSource.OpenAsync(_store, "records", TieredNode.Prefix, default)).GroupsAsync())
+                (
+                    await (
+                        await RestoreSource.OpenAsync(_store, TieredNode.Address, TieredNode.Prefix, default)
+                    ).GroupsAsync()
+                )
                     .Values.SelectMany(ofShard => ofShard)
                     .Any(group => group is { IsShareGroup: true, Offsets: [{ Offset: 2 }] }),
             "the group's position"
@@ -320,7 +328,7 @@ public sealed class ClusterRestoreTests : IDisposable
         Until.TrueAsync(
             async () =>
             {
-                var source = await RestoreSource.OpenAsync(_store, "records", from, default);
+                var source = await RestoreSource.OpenAsync(_store, TieredNode.Address, from, default);
                 var saved = (await source.GroupsAsync()).Values.SelectMany(ofShard => ofShard);
                 return saved.Select(group => group.Id).Order(StringComparer.Ordinal).SequenceEqual(groups);
             },

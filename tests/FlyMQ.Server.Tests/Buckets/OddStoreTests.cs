@@ -41,7 +41,7 @@ public sealed class OddStoreTests : IDisposable
 
         var error = await Assert.ThrowsAsync<ObjectStoreException>(() => ReadAsync(store));
 
-        Assert.Equal((fault, cause), (error.Fault.ToString(), S3Failures.CauseOf(error).ToString()));
+        Assert.Equal((fault, cause), (error.Fault.ToString(), error.Cause.ToString()));
         Assert.Matches(@"\AReading s3://records/key failed: [^\n]+\z", error.Message);
     }
 
@@ -80,7 +80,7 @@ public sealed class OddStoreTests : IDisposable
         var read = ReadAsync(store);
         await _answered.Task;
 
-        _time.Advance(S3Store.CallTimeout);
+        _time.Advance(StoreCalls.Timeout);
 
         var error = await Assert.ThrowsAsync<ObjectStoreException>(() => read);
         Assert.Equal(ObjectFault.Unreachable, error.Fault);

@@ -25,6 +25,8 @@ internal sealed class TieredNode : IAsyncDisposable
 {
     public const string Prefix = "s3://records/flymq";
 
+    public static readonly BucketAddress Address = BucketAddress.ParseOrNull(Prefix)!;
+
     public static readonly (string, string)[] Tiered = [("remote.storage.enable", "true"), ("retention.ms", "-1")];
 
     private readonly TempFolder _folder = new();

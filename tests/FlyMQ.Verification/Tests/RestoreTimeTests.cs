@@ -52,7 +52,7 @@ public sealed class RestoreTimeTests
         await cluster.KillAllAsync();
 
         var watch = Stopwatch.StartNew();
-        await cluster.RestoreAsync(1, $"s3://{LocalStore.Bucket}/flymq", random);
+        await cluster.RestoreAsync(1, store.Url, random);
         var restored = watch.Elapsed;
         StartAll();
         await OnLeadersAsync(cluster, ReadAsync);

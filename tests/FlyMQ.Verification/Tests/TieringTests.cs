@@ -92,7 +92,7 @@ public sealed class TieringTests
         load.Cluster!.Settings["tiering.catalog_interval_ms"] = "500";
         load.Cluster.Settings["tiering.sweep_interval_ms"] = "15000";
         await load.RunAsync(TestContext.Current.CancellationToken);
-        var restored = load.Findings.Count == 0 ? await RestoreAsync(load, new Random(seed)) : 0;
+        var restored = load.Findings.Count == 0 ? await RestoreAsync(load, store.Url, new Random(seed)) : 0;
 
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"seed {seed}, {fromBucket} batches from the bucket, {restored} after the restore\n{Soak.Table(load)}"
@@ -109,10 +109,10 @@ public sealed class TieringTests
 
     /// <summary>The nodes have ended. Every batch below the offsets that the restore reports has to come again.</summary>
     /// <returns>The number of those batches.</returns>
-    private static async Task<int> RestoreAsync(Load load, Random random)
+    private static async Task<int> RestoreAsync(Load load, string from, Random random)
     {
         var (cluster, history) = (load.Cluster!, new HistoryReader(load, random));
-        var lines = await cluster.RestoreAsync(cluster.AnyMember(random), $"s3://{LocalStore.Bucket}/flymq", random);
+        var lines = await cluster.RestoreAsync(cluster.AnyMember(random), from, random);
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join('\n', lines));
         var rows = lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
         cluster.Members.ToList().ForEach(node => cluster.Start(node, random));

@@ -34,7 +34,7 @@ export async function tieringTab(page) {
   /** @type {Tiering} */
   const first = await get('tiering', null, page.signal);
   if (!first.has_bucket && first.problems.length === 0) {
-    const text = 'With tiering.s3.bucket in the settings of all nodes, topics can keep their old records in S3.';
+    const text = 'With tiering.url in the settings of all nodes, topics can keep their old records in a bucket.';
     return card(null, empty('box-archive', 'No bucket', text));
   }
 
