@@ -413,6 +413,8 @@ public sealed class KafkaBroker : IAsyncDisposable
         _local,
         _partitions,
         _groups,
+        _transactions.Coordinator,
+        parts.Nodes,
         parts.TierSettings,
         parts.Failed);
 

@@ -51,19 +51,34 @@ internal sealed class Bucket(
         }
     }
 
-    /// <summary>By shard.</summary>
-    public async Task<Dictionary<int, (GroupsId Id, long Bytes)>> NewestGroupsAsync()
+    /// <summary>In the order of their versions.</summary>
+    public async Task<List<ListedCatalog>> ListCatalogsAsync()
     {
-        Dictionary<int, (GroupsId, long)> newest = [];
+        List<ListedCatalog> catalogs = [];
+        await ListAllAsync(keys.Catalogs, stored =>
+            {
+                if (keys.CatalogOrNull(stored.Key) is { } id)
+                {
+                    catalogs.Add(new ListedCatalog(id, stored.Bytes, stored.WrittenAt.ToUnixTimeMilliseconds()));
+                }
+            })
+            .ConfigureAwait(false);
+        return catalogs;
+    }
+
+    /// <summary>By shard, and oldest first.</summary>
+    public async Task<ILookup<int, (GroupsId Id, StoredObject Stored)>> ListGroupsAsync()
+    {
+        List<(GroupsId Id, StoredObject)> found = [];
         await ListAllAsync(keys.Groups, stored =>
             {
                 if (keys.GroupsOrNull(stored.Key) is { } id)
                 {
-                    newest[id.Shard] = (id, stored.Bytes);
+                    found.Add((id, stored));
                 }
             })
             .ConfigureAwait(false);
-        return newest;
+        return found.ToLookup(each => each.Id.Shard);
     }
 
     /// <summary>Copies an object of a restored partition from the first of its sources that has it.</summary>
@@ -80,7 +95,7 @@ internal sealed class Bucket(
         });
 
     /// <param name="size">As a listing has it.</param>
-    public Task<(ClusterImage Image, ImmutableArray<byte> SealedUsers)> GetCatalogAsync(ObjectId id, long size) =>
+    public Task<CatalogContent> GetCatalogAsync(ObjectId id, long size) =>
         GetFramedAsync(keys.Of(id), id, ObjectKind.Catalog, size, CatalogFormat.Read);
 
     public Task<ImmutableArray<SavedGroup>> GetGroupsAsync(GroupsId groups, long size) =>

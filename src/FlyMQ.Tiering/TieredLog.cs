@@ -43,6 +43,9 @@ internal sealed class TieredLog : IRemoteLog
 
     public TierPointer Pointer => _pointer;
 
+    /// <summary>An announced catalog names the ranges below it as they were uploaded.</summary>
+    public Offset CatalogedBelow => _retention.SavedBelow;
+
     public TieringConfig Config => _config;
 
     public TierBounds Bounds => _bounds;

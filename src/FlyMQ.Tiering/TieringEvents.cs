@@ -128,6 +128,20 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     public partial void Cleaned(string topic, int partition, Offset offset, long bytes, long elapsedMs);
 
     [LoggerMessage(
+        9100,
+        LogLevel.Information,
+        "Node {Node} has not answered for a savepoint, so restores will prefer another time. {Reason}"
+    )]
+    public partial void NoSavepoint(int node, string reason);
+
+    [LoggerMessage(
+        9101,
+        LogLevel.Information,
+        "The sweep spares a partition, because it cannot tell what an old catalog needs there. {Reason}"
+    )]
+    public partial void Spared(string reason);
+
+    [LoggerMessage(
         EventId = 9000,
         Message = "Tiered storage: {Work} for {Subject} has failed, and is tried again. {Reason}"
     )]

@@ -124,7 +124,7 @@ public class SimulationTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(PlantedFault.FreesBeforeCatalog, "Unsaved: ")]
-    [InlineData(PlantedFault.IgnoresUploadFence, "a pointer needs")]
+    [InlineData(PlantedFault.IgnoresUploadFence, " needs brokers/")]
     [InlineData(PlantedFault.SweepsByOwnImage, "the newest catalog needs")]
     [InlineData(PlantedFault.CleansTieredLog, "Resurrected: ")]
     public void A_planted_fault_of_tiering_is_found(PlantedFault fault, string finding) =>

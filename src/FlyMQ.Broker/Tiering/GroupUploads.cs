@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using FlyMQ.Broker.Coordinators;
@@ -14,35 +15,61 @@ using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Broker.Tiering;
 
-/// <summary>Saves the offsets of this node's groups in the bucket, one object for each shard that has changed. One loop calls it.</summary>
+/// <summary>
+/// Saves the offsets of this node's groups in the bucket, one object for each shard that has changed. Savepoints have it
+/// do so. While none comes, its own loop does.
+/// </summary>
 internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, PartitionSet partitions)
 {
+    private const int UploadsAtOnce = 8;
+
+    private static readonly TimeSpan LongestRead = TimeSpan.FromSeconds(1);
+
     private readonly TierParts _parts = tiers.Parts;
-    private readonly Dictionary<int, Saved> _saved = [];
+    private readonly ConcurrentDictionary<int, ReadShard> _saved = [];
     private long _nextMs = long.MinValue;
+
+    private bool MaySave => _parts.Store is not null && _parts.Image().Tiers is { Catalog: not null, Stranger: null };
 
     public async Task RunOnceAsync()
     {
-        if (_parts.Image().Tiers is not { Catalog: not null, Stranger: null })
+        if (!MaySave)
         {
             // The stranger's objects may be the newest, and they stay so unless all shards are saved again.
             _saved.Clear();
-            return;
         }
+        else if (_parts.MonotonicMs() >= Volatile.Read(ref _nextMs))
+        {
+            await SaveAsync(await ReadAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            Volatile.Write(ref _nextMs, _parts.MonotonicMs() + _parts.Options.CatalogIntervalMs);
+        }
+    }
 
-        var isDue = _parts.MonotonicMs() >= _nextMs;
-        _nextMs = isDue ? _parts.MonotonicMs() + _parts.Options.CatalogIntervalMs : _nextMs;
+    /// <summary>Takes the offsets of the shards into memory. It leaves out those that cannot answer now.</summary>
+    public async Task<List<ReadShard>> ReadAsync()
+    {
+        Volatile.Write(ref _nextMs, _parts.MonotonicMs() + (2 * _parts.Options.CatalogIntervalMs));
+        var shards = MaySave ? groups.LoadedShards : [];
+        return [.. (await Task.WhenAll(shards.Select(ReadIfChangedAsync)).ConfigureAwait(false)).OfType<ReadShard>()];
+    }
+
+    /// <returns>The objects of the shards that are in the bucket now.</returns>
+    public async Task<ImmutableArray<GroupsId>> SaveAsync(List<ReadShard> shards)
+    {
         try
         {
-            foreach (var shard in isDue ? groups.LoadedShards : [])
+            foreach (var piece in shards.Where(shard => !shard.Bytes.IsEmpty).Chunk(UploadsAtOnce))
             {
-                await SaveIfChangedAsync(shard).ConfigureAwait(false);
+                await tiers.FindBucketAsync().ConfigureAwait(false);
+                await Task.WhenAll(piece.Select(PutAsync)).ConfigureAwait(false);
             }
         }
         catch (ObjectStoreException e)
         {
             _parts.Events.Failed(TierWork.Groups, e);
         }
+
+        return [.. shards.Select(shard => shard.Object).Where(id => _saved.GetValueOrDefault(id.Shard)?.Object == id)];
     }
 
     private static ImmutableArray<SavedGroup> GroupsOf(GroupShard shard, ShardContext context) =>
@@ -79,34 +106,46 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
                 .Where(group => !group.Offsets.IsEmpty),
         ];
 
-    private async Task SaveIfChangedAsync(ShardRunner<GroupShard> shard)
+    private async Task<ReadShard?> ReadIfChangedAsync(ShardRunner<GroupShard> shard)
     {
         var (version, index) = (VersionIfLed(shard), shard.Id.Partition);
         var saved = _saved.GetValueOrDefault(index) is { } known && known.Epoch == shard.Epoch ? known : null;
-        if (
-            version is null
-            || partitions.Find(shard.Id)?.View.HighWatermark is not { } end
-            || saved?.End == end
-            || await ReadAsync(shard).ConfigureAwait(false) is not { } read
-        )
+        if (version is null || partitions.Find(shard.Id)?.View.HighWatermark is not { } end)
         {
-            return;
+            return null;
+        }
+
+        if (saved?.End == end)
+        {
+            return saved;
+        }
+
+        if (await AskAsync(shard).ConfigureAwait(false) is not { } read)
+        {
+            return null;
         }
 
         var writer = new MetadataWriter();
         SavedGroup.WriteAll(writer, read);
         var hash = SHA256.HashData(writer.Written.Span);
-        if (saved?.Hash.AsSpan().SequenceEqual(hash) != true)
+        if (saved?.Hash.AsSpan().SequenceEqual(hash) == true)
         {
-            // A write that fails may still take effect, so the next one must not be skipped.
-            _saved.Remove(index);
-            var id = new GroupsId(index, new ObjectId(version.Value, _parts.NewId()), end);
-            var bytes = ObjectFrame.Encode(ObjectKind.Groups, id.Id, read, SavedGroup.WriteAll);
-            await tiers.FindBucketAsync().ConfigureAwait(false);
-            await tiers.BucketFor(TierWork.Groups).PutAsync(tiers.Bucket.Keys.Of(id), bytes).ConfigureAwait(false);
+            _saved.TryUpdate(index, saved with { End = end }, saved);
+            return saved;
         }
 
-        _saved[index] = new Saved(shard.Epoch, end, hash);
+        var id = new GroupsId(index, new ObjectId(version.Value, _parts.NewId()), end);
+        var bytes = ObjectFrame.Encode(ObjectKind.Groups, id.Id, read, SavedGroup.WriteAll);
+        return new ReadShard(shard.Id, shard.Epoch, end, hash, id, bytes);
+    }
+
+    private async Task PutAsync(ReadShard shard)
+    {
+        // A write that fails may still take effect, so the next one must not be skipped.
+        _saved.TryRemove(shard.Object.Shard, out _);
+        var key = tiers.Bucket.Keys.Of(shard.Object);
+        await tiers.BucketFor(TierWork.Groups).PutAsync(key, shard.Bytes).ConfigureAwait(false);
+        _saved[shard.Object.Shard] = shard with { Bytes = default };
     }
 
     // Any later leader has a later image, so its objects come after these in a listing.
@@ -116,7 +155,7 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
             : null;
 
     /// <returns>Null if the shard cannot answer now, or what it has is not committed in time.</returns>
-    private async Task<ImmutableArray<SavedGroup>?> ReadAsync(ShardRunner<GroupShard> shard)
+    private async Task<ImmutableArray<SavedGroup>?> AskAsync(ShardRunner<GroupShard> shard)
     {
         var question = new Question<ImmutableArray<SavedGroup>?>(
             static (state, effects, context, asked) => asked.ReplyWhenCommitted(GroupsOf(state, context), effects),
@@ -124,8 +163,19 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
         );
         var work = new ShardWork<GroupShard>(null, question.Decide, question.Fail, MayAppend: false);
         await shard.PostAsync(work, _parts.Stopping).ConfigureAwait(false);
-        return await question.Answer.WaitAsync(_parts.Stopping).ConfigureAwait(false);
+        Task answered = question.Answer.WaitAsync(LongestRead, _parts.Time, _parts.Stopping);
+        await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return answered.IsCompletedSuccessfully ? await question.Answer.ConfigureAwait(false) : null;
     }
 
-    private sealed record Saved(LeaderEpoch Epoch, Offset End, byte[] Hash);
+    /// <param name="End">The high watermark of the shard's log.</param>
+    /// <param name="Bytes">Empty once the bucket has the object.</param>
+    internal sealed record ReadShard(
+        TopicIdPartition Id,
+        LeaderEpoch Epoch,
+        Offset End,
+        byte[] Hash,
+        GroupsId Object,
+        ReadOnlyMemory<byte> Bytes
+    );
 }

@@ -1,8 +1,10 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Storage.Compaction;
@@ -19,6 +21,7 @@ internal sealed class TierServices : IAsyncDisposable
 {
     private readonly IMetadataQuorum _metadata;
     private readonly BackgroundLoops _loops;
+    private readonly Savepoints _savepoints;
     private readonly Lazy<IObjectStore>? _store;
 
     public TierServices(
@@ -26,6 +29,8 @@ internal sealed class TierServices : IAsyncDisposable
         LocalPartitions local,
         PartitionSet partitions,
         GroupCoordinator groups,
+        TransactionCoordinator transactions,
+        INodeNetwork? nodes,
         TierSettings settings,
         Action<string> failed
     )
@@ -52,15 +57,17 @@ internal sealed class TierServices : IAsyncDisposable
                 Stopping = _loops.Ending,
             }
         );
+        var uploads = new GroupUploads(Tiers, groups, partitions);
+        var steps = new SavepointSteps(Tiers, partitions, transactions, uploads);
+        _savepoints = new Savepoints(metadata, nodes, steps, Tiers.Parts);
         if (_store is not null)
         {
-            var (upkeep, catalogs) = (new TierUpkeep(Tiers), new CatalogWriter(Tiers));
+            var (upkeep, catalogs) = (new TierUpkeep(Tiers), new CatalogWriter(Tiers, _savepoints));
             _loops.Start("The upkeep of tiered partitions", _ => RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync));
             _loops.Start("The writing of catalogs", _ =>
                 RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync)
             );
             var copier = new SourceCopier(Tiers, () => metadata.LeaderId == settings.NodeId);
-            var uploads = new GroupUploads(Tiers, groups, partitions);
             _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync, copier.EndAsync));
             _loops.Start("The upload of groups' offsets", _ => RepeatAsync(uploads.RunOnceAsync));
         }
@@ -72,6 +79,7 @@ internal sealed class TierServices : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _loops.DisposeAsync().ConfigureAwait(false);
+        _savepoints.Dispose();
         if (_store is { IsValueCreated: true })
         {
             _store.Value.Dispose();

@@ -21,20 +21,25 @@ internal sealed class LedShard : ITransactionListener, IShardOwner
     private readonly CancellationTokenSource _resigned = new();
     private readonly MarkerSender _markers;
     private readonly TransactionCounts _counts;
+    private readonly CommitGate _gate;
     private readonly TransactionEvents _events;
 
     public LedShard(
         Func<ITransactionListener, ShardRunner<TransactionShard>> newRunner,
         MarkerSender markers,
         TransactionCounts counts,
+        CommitGate gate,
         TransactionEvents events
     )
     {
-        (_markers, _counts, _events) = (markers, counts, events);
+        (_markers, _counts, _gate, _events) = (markers, counts, gate, events);
         Runner = newRunner(this);
     }
 
     public ShardRunner<TransactionShard> Runner { get; }
+
+    /// <summary>One task for each transaction whose markers are under way.</summary>
+    public IEnumerable<Task> Ending => _ending.Values;
 
     /// <summary>Completes when an id's markers are written; null if none are under way.</summary>
     public Task? MarkersOf(string transactionalId) => _ending.GetValueOrDefault(transactionalId);
@@ -85,6 +90,11 @@ internal sealed class LedShard : ITransactionListener, IShardOwner
 
     void ITransactionListener.Decided(string transactionalId, TransactionState state)
     {
+        if (state.Commits == true)
+        {
+            _gate.CountDecision();
+        }
+
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (_ending.TryAdd(transactionalId, over.Task))
         {

@@ -4,6 +4,7 @@ using FlyMQ.Coordination;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -39,6 +40,8 @@ internal sealed class TransactionCoordinator(
     private readonly ShardLoads _loads = new(places: 2);
 
     public TransactionCounts Counts { get; } = new();
+
+    public CommitGate Gate { get; } = new();
 
     public TransactionMemory Memory { get; } = new(options.Transactions, new TransactionEvents(logger), time);
 
@@ -162,6 +165,30 @@ internal sealed class TransactionCoordinator(
         return (ErrorCode.None, all);
     }
 
+    /// <summary>Completes when the markers that are under way now are written, or given up.</summary>
+    public Task MarkersWritten() => Task.WhenAll(_shards.Live.SelectMany(static shard => shard.Ending));
+
+    /// <returns>This node's shards. Null if one of them has a commit that lacks markers, or cannot tell.</returns>
+    public async Task<List<(TopicIdPartition Id, LeaderEpoch Epoch)>?> ShardsWithoutCommitsAsync(
+        CancellationToken abandoned
+    )
+    {
+        var shards = _shards.Snapshot;
+        var asked = shards.Select(led =>
+            led.AskAsync(
+                    transactionalId: null,
+                    static (shard, _, _) => shard.Committing == 0,
+                    static _ => false,
+                    new Asker(Network: null, Bytes: 0, abandoned),
+                    mayAppend: false
+                )
+                .AsTask()
+        );
+        return (await Task.WhenAll(asked).ConfigureAwait(false)).Contains(false)
+            ? null
+            : [.. shards.Select(led => (led.Runner.Id, led.Runner.Epoch))];
+    }
+
     /// <summary>May be called again.</summary>
     public ValueTask DisposeAsync() => _shards.DisposeAsync();
 
@@ -169,7 +196,7 @@ internal sealed class TransactionCoordinator(
         PartitionOf(transactionalId) is { } index ? _shards.Find(index) : null;
 
     private LedShard NewOwner(Partition partition) =>
-        new(owner => NewRunner(partition, owner), markers, Counts, new TransactionEvents(logger));
+        new(owner => NewRunner(partition, owner), markers, Counts, Gate, new TransactionEvents(logger));
 
     private ShardRunner<TransactionShard> NewRunner(Partition partition, ITransactionListener owner) =>
         new(

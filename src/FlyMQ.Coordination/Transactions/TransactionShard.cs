@@ -49,6 +49,9 @@ public sealed class TransactionShard : ICoordinatorShard
 
     public long MemoryBytes { get; private set; }
 
+    /// <summary>The transactions that are committed, and may lack some markers.</summary>
+    internal int Committing { get; private set; }
+
     public IEnumerable<(string Id, TransactionState State)> All =>
         _entries.Select(entry => (entry.Key, entry.Value.State));
 
@@ -309,6 +312,9 @@ public sealed class TransactionShard : ICoordinatorShard
         _idMemory.Change(ofId, payer);
         _openMemory.Change(ofTransaction, payer);
         MemoryBytes += ofId + ofTransaction;
+        Committing +=
+            (after is { IsEnding: true, Commits: true } ? 1 : 0)
+            - (before is { IsEnding: true, Commits: true } ? 1 : 0);
         RecordBytes += RecordBytesOf(id, after) - RecordBytesOf(id, before);
     }
 

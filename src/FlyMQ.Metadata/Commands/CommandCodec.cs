@@ -105,6 +105,7 @@ public static class CommandCodec
             (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),
             (CommandType.AdoptCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AdoptCatalog.Read(head.Id, ref r)),
             (CommandType.HoldPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => HoldPartitions.Read(head.Id, ref r)),
+            (CommandType.ExpireCatalogs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ExpireCatalogs.Read(head.Id, ref r)),
             (CommandType.EmptyTrash, 1, _, _, _) => reader.Struct((ref MetadataReader r) => EmptyTrash.Read(head.Id, ref r)),
             (CommandType.RestoreTopic, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RestoreTopic.Read(head.Id, ref r)),
             (CommandType.ForgetSources, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ForgetSources.Read(head.Id, ref r)),

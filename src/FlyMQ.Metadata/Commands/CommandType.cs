@@ -48,4 +48,5 @@ internal enum CommandType
     ReportMirroredPartitions = 76,
     RetryMirroredTopics = 77,
     CopyMirroredAcls = 79,
+    ExpireCatalogs = 80,
 }

@@ -90,4 +90,7 @@ public enum NodeApi : short
 
     /// <summary>A coordinator has a partition's leader load a share group that has unwritten dead letters.</summary>
     OpenShare = 89,
+
+    /// <summary>The controller has a node take a step of a savepoint, for a catalog in the bucket.</summary>
+    Savepoint = 90,
 }

@@ -95,9 +95,20 @@ internal static class TierCodec
         Write(writer, tiers.Stranger ?? default);
         writer.List([.. tiers.Trash.Topics], Write);
         writer.Int(tiers.CatalogAtMs);
-        if (tiers.HeldAt != 0)
+        var hasHistory = tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty;
+        if (tiers.HeldAt != 0 || hasHistory)
         {
             writer.Int(tiers.HeldAt);
+        }
+
+        if (hasHistory)
+        {
+            writer.Int(tiers.KeptFrom);
+            writer.List(tiers.GivenUp, static (w, topic) =>
+            {
+                w.Uuid(topic.Id);
+                w.Int(topic.Version);
+            });
         }
     }
 
@@ -111,6 +122,8 @@ internal static class TierCodec
             Trash = reader.List(ReadTrashed).Aggregate(TopicTrash.Empty, static (trash, entry) => trash.With(entry)),
             CatalogAtMs = reader.Int(),
             HeldAt = reader.Int(),
+            KeptFrom = reader.Int(),
+            GivenUp = reader.List(static (ref MetadataReader r) => new GivenUpTopic(r.Uuid(), r.Int())),
         };
 
     private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>

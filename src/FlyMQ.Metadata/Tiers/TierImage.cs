@@ -2,6 +2,9 @@ using System.Collections.Immutable;
 
 namespace FlyMQ.Metadata.Tiers;
 
+/// <param name="Version">That of the image in which it has left the trash.</param>
+internal readonly record struct GivenUpTopic(Guid Id, long Version);
+
 /// <summary>What the cluster knows of its bucket as a whole.</summary>
 internal sealed record TierImage
 {
@@ -24,6 +27,12 @@ internal sealed record TierImage
     public long HeldAt { get; init; }
 
     public TopicTrash Trash { get; init; } = TopicTrash.Empty;
+
+    /// <summary>A sweep may have deleted what only the catalogs before this version need.</summary>
+    public long KeptFrom { get; init; }
+
+    /// <summary>The topics that have left the trash, and that catalogs in the bucket may still name.</summary>
+    public ImmutableArray<GivenUpTopic> GivenUp { get; init; } = [];
 
     public bool IsStranger(ObjectId catalog) =>
         !(catalog.Version < Catalog?.Version) && catalog != Catalog && !Reserved.Contains(catalog);

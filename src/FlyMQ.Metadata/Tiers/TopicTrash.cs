@@ -63,7 +63,18 @@ internal sealed record EmptyTrash(Guid Id, ImmutableArray<Guid> TopicIds) : Meta
     {
         if (edit.Image.Tiers is { } tiers)
         {
-            edit.SetTiers(tiers with { Trash = tiers.Trash.Without(TopicIds) });
+            var givenUp = TopicIds
+                .Where(id =>
+                    MetadataVersions.Of(edit.Image) >= MetadataVersions.Backups && tiers.Trash.Find(id) is not null
+                )
+                .Select(id => new GivenUpTopic(id, edit.Image.Version));
+            edit.SetTiers(
+                tiers with
+                {
+                    Trash = tiers.Trash.Without(TopicIds),
+                    GivenUp = tiers.GivenUp.AddRange(givenUp),
+                }
+            );
         }
 
         return CommandResult.Ok;

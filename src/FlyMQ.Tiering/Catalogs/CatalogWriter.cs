@@ -12,7 +12,8 @@ namespace FlyMQ.Tiering.Catalogs;
 /// The controller's work: writes and announces catalogs, looks for a stranger's, empties the trash, and begins sweeps.
 /// One loop calls it while the node leads the quorum. A deposed controller that goes on does no harm.
 /// </summary>
-internal sealed class CatalogWriter(NodeTiers tiers)
+/// <param name="savepoints">Null if catalogs have none.</param>
+internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = null)
 {
     private const int MaxUnknown = 16;
     private const long FirstSweepMs = 600_000;
@@ -22,6 +23,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
     private ClusterImage? _written;
     private ObjectId? _toldStranger;
     private long _nextMs = long.MinValue;
+    private long _nextLookMs = long.MinValue;
     private long? _nextSweepMs;
     private bool _hasFenced;
     private (long At, long SeenMs) _hold;
@@ -48,6 +50,7 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             && image.Tiers.Stranger is null
             && _written is not null
             && !CatalogFormat.HasChanged(_written, image)
+            && !await HasMovedAsync(nowMs).ConfigureAwait(false)
         )
         {
             return;
@@ -63,18 +66,19 @@ internal sealed class CatalogWriter(NodeTiers tiers)
                 _parts.Events.Stranger(Bucket.Keys.Of(found));
             }
 
-            (_written, _toldStranger) = (written ?? _written, stranger);
+            (_written, _toldStranger) = (written, stranger);
             _nextMs =
                 _parts.MonotonicMs()
                 + (written is null && stranger is null ? options.RetryMs : options.CatalogIntervalMs);
             if (written is not null && sweeps)
             {
                 (_hasFenced, _nextSweepMs) = (false, _parts.MonotonicMs() + options.SweepIntervalMs);
-                _sweep = new Sweep(tiers, written).RunAsync();
+                _sweep = new History(tiers, written).SweepAsync();
             }
         }
         catch (ObjectStoreException e)
         {
+            _written = null;
             _backoff.NoteFailure();
             _parts.Events.Failed(TierWork.Catalog, e);
         }
@@ -93,25 +97,23 @@ internal sealed class CatalogWriter(NodeTiers tiers)
         }
     }
 
-    // The clock only says when an entry goes. The quorum orders that and a restore, and a sweep follows a later catalog.
-    private async Task ExpireAsync(TierImage image)
+    // With a trash, the sweep ends a topic's time there.
+    private Task ExpireAsync(TierImage image) =>
+        History.EmptyTrashAsync(
+            _parts,
+            _parts.Options.TrashMs == 0 ? [.. image.Trash.Topics.Select(e => e.Topic)] : []
+        );
+
+    // Records and offsets change without the image. A cluster at rest is asked once in each interval.
+    private async Task<bool> HasMovedAsync(long nowMs)
     {
-        var (nowMs, trashMs) = (TimeOfDay.Of(_parts.Time).EarliestMs, _parts.Options.TrashMs);
-        TopicImage[] expired =
-        [
-            .. image
-                .Trash.Topics.TakeWhile(entry => trashMs == 0 || entry.DeletedAtMs + trashMs <= nowMs)
-                .Select(entry => entry.Topic),
-        ];
-        if (
-            expired.Length > 0
-            && image.Stranger is null
-            && await TryCommitAsync(new EmptyTrash(_parts.NewId(), [.. expired.Select(topic => topic.Id)]))
-                .ConfigureAwait(false)
-        )
+        if (savepoints is null || nowMs < _nextLookMs)
         {
-            Array.ForEach(expired, topic => _parts.Events.TrashExpired(topic.Name, KafkaUuid.ToText(topic.Id)));
+            return false;
         }
+
+        _nextLookMs = nowMs + _parts.Options.CatalogIntervalMs;
+        return await savepoints.HaveMovedAsync().ConfigureAwait(false);
     }
 
     /// <returns>The image in the catalog; null unless that was announced.</returns>
@@ -140,8 +142,10 @@ internal sealed class CatalogWriter(NodeTiers tiers)
             return null;
         }
 
+        // After the image, so that no pointer in it reaches beyond the savepoint.
+        var savepoint = savepoints is null ? null : await savepoints.TakeAsync().ConfigureAwait(false);
         await Bucket
-            .PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image, _parts.Options.CatalogSecret))
+            .PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image, _parts.Options.CatalogSecret, savepoint))
             .ConfigureAwait(false);
         // Each of two clusters lists after its write, so at least one sees the other.
         var listed = await ListAsync().ConfigureAwait(false);

@@ -95,7 +95,8 @@ internal sealed class BucketCleaner(NodeTiers tiers)
             || BucketPlan.Of(
                 manifest,
                 pointer,
-                log.Partition.Log.ClosedBelow,
+                // A restore to a time needs a catalog with each range as it was uploaded.
+                Offset.Min(log.Partition.Log.ClosedBelow, log.CatalogedBelow),
                 config,
                 _parts.Options,
                 nowMs,

@@ -102,6 +102,9 @@ internal sealed record Manifest(
 
     public Offset End => Entries is [.., var last] ? last.End : Offset.Zero;
 
+    /// <summary>So many offsets at the end are known to have no batch of a transaction.</summary>
+    public long PlainOffsets { get; init; }
+
     /// <summary>Leaves out what lies wholly below an offset.</summary>
     public Manifest From(Offset start) =>
         this with
@@ -142,6 +145,7 @@ internal sealed record Manifest(
             w.Int(entry.TimestampMs);
             w.Int(entry.CoordinatorEpoch);
         });
+        writer.Int(manifest.PlainOffsets);
     }
 
     public static Manifest Read(ref MetadataReader reader) =>
@@ -161,5 +165,8 @@ internal sealed record Manifest(
                         CurrentTxnFirstOffset: new(-1)
                     )
             )
-        );
+        )
+        {
+            PlainOffsets = reader.Int(),
+        };
 }

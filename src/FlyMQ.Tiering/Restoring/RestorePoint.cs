@@ -28,6 +28,9 @@ internal sealed record RestorePoint(int Partition, Offset Start, Offset End, lon
         return points.ToLookup(each => each.Topic, each => each.Point, StringComparer.Ordinal);
     }
 
+    /// <summary>The later offsets that the bucket has, and that are left out to keep transactions whole.</summary>
+    public long LeftOut { get; init; }
+
     private static async Task<RestorePoint> OfAsync(Bucket bucket, TopicIdPartition partition, TierPointer pointer)
     {
         var point = new RestorePoint(partition.Partition, pointer.Start, pointer.Next, null, null);

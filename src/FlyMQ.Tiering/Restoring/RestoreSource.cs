@@ -56,7 +56,7 @@ internal sealed record RestoreSource(
                 );
         }
 
-        var (catalog, users) = await bucket.GetCatalogAsync(id, stored.Bytes).ConfigureAwait(false);
+        var (catalog, users, _) = await bucket.GetCatalogAsync(id, stored.Bytes).ConfigureAwait(false);
         return MetadataVersions.Of(catalog) <= MetadataVersions.Latest
             ? new RestoreSource(bucket.With(catalog), id, catalog, users, stored.WrittenAt)
             : throw Bad($"A later release has written the catalog {stored.Key}. Restore with that release.");
@@ -66,9 +66,11 @@ internal sealed record RestoreSource(
     public async Task<Dictionary<int, ImmutableArray<SavedGroup>>> GroupsAsync()
     {
         Dictionary<int, ImmutableArray<SavedGroup>> groups = [];
-        foreach (var (id, bytes) in (await Bucket.NewestGroupsAsync().ConfigureAwait(false)).Values)
+        foreach (
+            var (id, stored) in (await Bucket.ListGroupsAsync().ConfigureAwait(false)).Select(shard => shard.Last())
+        )
         {
-            groups[id.Shard] = await Bucket.GetGroupsAsync(id, bytes).ConfigureAwait(false);
+            groups[id.Shard] = await Bucket.GetGroupsAsync(id, stored.Bytes).ConfigureAwait(false);
         }
 
         return groups;

@@ -25,6 +25,9 @@ internal sealed class Upload(
     private readonly List<ManifestEntry> _ranges = [];
     private readonly List<EpochStart> _epochs = [];
 
+    // No batch of a transaction lies at it or beyond.
+    private Offset _plainFrom;
+
     /// <returns>Null if there was nothing to upload.</returns>
     /// <exception cref="IOException">The bucket or the log has failed.</exception>
     public async Task<TierChange?> RunAsync(Offset upTo)
@@ -33,6 +36,7 @@ internal sealed class Upload(
         var from = Offset.Max(pointer.End, start);
         var before = (await LoadPreviousAsync(start).ConfigureAwait(false)).From(start);
         _epochs.AddRange(before.Epochs);
+        _plainFrom = before.End - before.PlainOffsets;
         var producers = new TieredProducers(
             _parts.Producers,
             pointer.HasInheritedManifest ? [] : before.Producers,
@@ -44,7 +48,10 @@ internal sealed class Upload(
             return null;
         }
 
-        var manifest = new Manifest([.. before.Entries, .. _ranges], [.. _epochs], producers.Snapshot());
+        var manifest = new Manifest([.. before.Entries, .. _ranges], [.. _epochs], producers.Snapshot())
+        {
+            PlainOffsets = _ranges[^1].End - _plainFrom,
+        };
         var (id, bytes) = await _writer.PutManifestAsync(manifest).ConfigureAwait(false);
         return new TierChange(partition.Id, view.LeaderEpoch, pointer.Revision, start)
         {
@@ -130,6 +137,7 @@ internal sealed class Upload(
                 {
                     var header = reader.Header;
                     producers.Apply(reader.Current, header);
+                    _plainFrom = header is { IsTransactional: true, IsControl: false } ? header.NextOffset : _plainFrom;
                     if (_epochs.Count == 0 || header.LeaderEpoch > _epochs[^1].Epoch)
                     {
                         _epochs.Add(new EpochStart(header.LeaderEpoch, header.BaseOffset));

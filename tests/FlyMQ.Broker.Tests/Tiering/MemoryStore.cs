@@ -6,6 +6,7 @@ namespace FlyMQ.Broker.Tests.Tiering;
 /// <summary>A bucket in memory, which a test can take away or hold up.</summary>
 internal sealed class MemoryStore : IObjectStore
 {
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _writtenAt = new(StringComparer.Ordinal);
     private volatile TaskCompletionSource? _held;
     private volatile bool _isAway;
 
@@ -25,6 +26,7 @@ internal sealed class MemoryStore : IObjectStore
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
         await ReachAsync();
+        _writtenAt[key] = DateTimeOffset.UtcNow;
         Objects[key] = content.ToArray();
     }
 
@@ -51,7 +53,13 @@ internal sealed class MemoryStore : IObjectStore
             )
             .OrderBy(each => each.Key, StringComparer.Ordinal);
         return new ObjectPage(
-            [.. found.Select(each => new StoredObject(each.Key, each.Value.Length, default))],
+            [
+                .. found.Select(each => new StoredObject(
+                    each.Key,
+                    each.Value.Length,
+                    _writtenAt.GetValueOrDefault(each.Key)
+                )),
+            ],
             HasMore: false
         );
     }

@@ -67,7 +67,13 @@ public sealed class TieredTopicTests
     [Fact]
     public async Task Tiering_is_switched_on_for_a_topic_with_records_and_off_only_with_consent()
     {
-        await using var broker = await TieredBroker.StartAsync(options => options with { SweepIntervalMs = 500 });
+        await using var broker = await TieredBroker.StartAsync(options =>
+            options with
+            {
+                TrashMs = 100,
+                SweepIntervalMs = 500,
+            }
+        );
         await using var client = await broker.ConnectAsync();
         var id = await client.CreateAsync(Topic);
         await client.AppendAsync(Topic, Batches.Of("old"));

@@ -18,6 +18,7 @@ public sealed class AdoptionScenarios : Scenario
         MaxLagMs = 0,
         CatalogIntervalMs = 100,
         SweepIntervalMs = 1000,
+        TrashMs = 500,
         RoundMs = 50,
         RetentionIntervalMs = 0,
         RetryMs = 20,

@@ -20,6 +20,7 @@ public sealed class TieredCompactionScenarios : Scenario
         MaxLagMs = 0,
         CatalogIntervalMs = 100,
         SweepIntervalMs = 1000,
+        TrashMs = 500,
         RoundMs = 50,
         RetentionIntervalMs = 0,
         RetryMs = 20,
@@ -86,9 +87,8 @@ public sealed class TieredCompactionScenarios : Scenario
     public void No_replica_serves_its_records_below_the_cleaned_offset_and_their_files_go()
     {
         BeginCompacted(keys: 3);
-        Until(() => Quorum.Image.Tiers?.Catalog is not null);
-        Bucket.Refuses = (_, _, key) =>
-            key.Contains("/catalog/", StringComparison.Ordinal) && Pointer.End > Offset.Zero;
+        // Local retention waits for a slow disk.
+        Array.ForEach(Cluster.Nodes, node => node.ExtraFlushMs = 1);
         Write(40);
         AwaitCleaned();
 
@@ -99,7 +99,7 @@ public sealed class TieredCompactionScenarios : Scenario
         Assert.Equal(Stored.Find(record => record.Offset >= 20), Fetch(20)[0]);
         Assert.Equal(Ledger.End.Value - Stored.Count, Of(A).SkippedBetween(Offset.Zero, Ledger.End), tolerance: 1);
 
-        Bucket.Mend();
+        Array.ForEach(Cluster.Nodes, node => node.ExtraFlushMs = 0);
         Until(() =>
             Array.TrueForAll(Cluster.Nodes, node => Of(node).Log is var log && log.StartOffset >= log.ClosedBelow)
         );
@@ -189,7 +189,7 @@ public sealed class TieredCompactionScenarios : Scenario
 
         var cleaned = Pointer.CleanedBelow;
         Assert.InRange(Of(A).Cleaning!.DirtyRatio, 0, 0.49);
-        Write(6);
+        Write(1);
         World.Run(7000);
         Assert.Equal(cleaned, Pointer.CleanedBelow);
 

@@ -19,6 +19,7 @@ public sealed class TieringScenarios : Scenario
         MaxLagMs = 0,
         CatalogIntervalMs = 100,
         SweepIntervalMs = 1000,
+        TrashMs = 500,
         RoundMs = 50,
         RetentionIntervalMs = 0,
         RetryMs = 20,
@@ -108,7 +109,7 @@ public sealed class TieringScenarios : Scenario
 
         ReadAll(A);
         Expire(config => config with { RetentionMs = 0 });
-        Until(() => Pointer.Start == Ledger.End && Bucket.Objects.Count == 2);
+        Until(() => Pointer.Start == Ledger.End && Bucket.Objects.Keys.Except(Tiers.History.Kept).Count() == 1);
         Assert.Equal((Ledger.End, 0), (Of(A).View.LogStartOffset, Pointer.Bytes));
 
         Tiers.Retention = (_, config) => config;
@@ -328,8 +329,8 @@ public sealed class TieringScenarios : Scenario
         World.Run(4000);
         Assert.Equal(kept, OfTopic());
 
-        Bucket.Refuses = (_, verb, _) => verb == "PUT";
         Until(() => Quorum.Image.Tiers!.Trash.Count == 0);
+        Bucket.Refuses = (_, verb, _) => verb == "PUT";
         World.Run(3000);
         Assert.Equal(kept, OfTopic());
 
@@ -390,7 +391,7 @@ public sealed class TieringScenarios : Scenario
         BeginTiered();
         Write(A, 10);
         AwaitTiered(A);
-        Until(() => !Tiers.Garbage.Any());
+        Until(() => Bucket.Objects.Keys.Count(key => key.EndsWith(".manifest", StringComparison.Ordinal)) == 1);
         Bucket.Objects.Remove(Bucket.Objects.Keys.Single(key => key.EndsWith(".manifest", StringComparison.Ordinal)));
         Bucket.Objects[$"{Tiers.Keys.Topics}notes.txt"] = [1];
         string[] before =

@@ -64,6 +64,7 @@ public sealed class EncodingTests
         new ReserveCatalog(A, new(6, B), [new(7, A)]),
         new AnnounceCatalog(A, new(6, B), [new(7, A)]) { AtMs = 8 },
         new FenceUploads(A),
+        new ExpireCatalogs(A, 6, 5),
         new RestoreTopic(A, new NewTopic(B, "new", IsInternal: false, [[1]], Some.Configs()), new("old/", A))
         {
             Foreign = new TopicImage(A, "orders", IsInternal: false, [], Some.Configs()) { Pointers = [new(1, 2) { Sources = [new("", B)] }] }, ForeignVersion = 300,
@@ -116,6 +117,7 @@ public sealed class EncodingTests
         ["CommitTier"] = "01130000003c0100112233445566778899aabbccddeeff0051000000022f000000ffeeddccbbaa99887766554433221100020406080a160000000c00112233445566778899aabbccddeeff0e1012000019000000ffeeddccbbaa99887766554433221100040406080100000000",
         ["ReserveCatalog"] = "01130000003d0100112233445566778899aabbccddeeff00270000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff",
         ["AnnounceCatalog"] = "01130000003e0100112233445566778899aabbccddeeff00280000000cffeeddccbbaa9988776655443322110001110000000e00112233445566778899aabbccddeeff10",
+        ["ExpireCatalogs"] = "0113000000500100112233445566778899aabbccddeeff00020000000c0a",
         ["FenceUploads"] = "01130000003f0100112233445566778899aabbccddeeff0000000000",
         ["RestoreTopic"] = "0113000000400100112233445566778899aabbccddeeff007f0000001d000000ffeeddccbbaa99887766554433221100046e657700010200000001020015000000056f6c642f00112233445566778899aabbccddeeffd8043f00000000112233445566778899aabbccddeeff076f72646572730000000120000000020400000000000000011100000001ffeeddccbbaa9988776655443322110000",
         ["ForgetSources"] = "0113000000410100112233445566778899aabbccddeeff00160000000111000000ffeeddccbbaa9988776655443322110002",

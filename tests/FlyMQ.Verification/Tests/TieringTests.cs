@@ -91,6 +91,7 @@ public sealed class TieringTests
 
         load.Cluster!.Settings["tiering.catalog_interval_ms"] = "500";
         load.Cluster.Settings["tiering.sweep_interval_ms"] = "15000";
+        load.Cluster.Settings["tiering.trash_hours"] = "0";
         await load.RunAsync(TestContext.Current.CancellationToken);
         var restored = load.Findings.Count == 0 ? await RestoreAsync(load, store.Url, new Random(seed)) : 0;
 

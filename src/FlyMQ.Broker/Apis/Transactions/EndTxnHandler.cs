@@ -34,6 +34,11 @@ internal sealed class EndTxnHandler(TransactionCoordinator transactions) : IApiH
             return new EndTxnResponse { ErrorCode = ErrorCode.InvalidRequest };
         }
 
+        if (request.Committed)
+        {
+            await transactions.Gate.Opened.ConfigureAwait(false);
+        }
+
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var raisesEpoch = context.Version >= RaisesEpochSince;
         var decided = transactions.DecideAsync(

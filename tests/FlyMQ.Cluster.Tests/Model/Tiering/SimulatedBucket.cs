@@ -14,6 +14,9 @@ internal sealed class SimulatedBucket(World world)
 
     public SortedDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>When each key was written, in the world's time.</summary>
+    public Dictionary<string, long> WrittenAtMs { get; } = [];
+
     /// <summary>The share of calls that fail. Half of them take effect all the same.</summary>
     public double FailedShare { get; set; }
 
@@ -87,6 +90,7 @@ internal sealed class SimulatedBucket(World world)
     {
         Assert.True(!Objects.TryGetValue(key, out var known) || known.SequenceEqual(bytes), $"Overwritten: {key}.");
         Objects[key] = bytes;
+        WrittenAtMs[key] = world.NowMs;
         Changed?.Invoke(key);
         return true;
     }
@@ -114,7 +118,11 @@ internal sealed class SimulatedBucket(World world)
                     each.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(each.Key, after) > 0
                 )
                 .Take(KeysOfPage + 1)
-                .Select(each => new StoredObject(each.Key, each.Value.Length, default)),
+                .Select(each => new StoredObject(
+                    each.Key,
+                    each.Value.Length,
+                    DateTimeOffset.FromUnixTimeMilliseconds(World.StartUnixMs + WrittenAtMs.GetValueOrDefault(each.Key))
+                )),
         ];
         return new ObjectPage([.. found.Take(KeysOfPage)], found.Count > KeysOfPage);
     }

@@ -43,8 +43,11 @@ internal sealed class TierChecks
     /// <summary>False once a script has taken objects away for good.</summary>
     public bool ChecksObjects { get; set; } = true;
 
-    /// <summary>The objects that neither a pointer nor the newest catalog needs.</summary>
-    public IEnumerable<string> Garbage => Bucket.Objects.Keys.Except(_ofPointers).Except(_ofCatalog);
+    /// <summary>The objects that neither a pointer nor the newest catalog needs, but for the catalogs of the history.</summary>
+    public IEnumerable<string> Garbage =>
+        Bucket.Objects.Keys.Except(_ofPointers).Except(_ofCatalog).Except(History.Kept);
+
+    public HistoryChecks History => field ??= new HistoryChecks(_cluster, Bucket);
 
     /// <summary>The keys that a restore has taken over, each with the key of its copy.</summary>
     public Dictionary<string, string> Copies { get; private set; } = [];
@@ -155,12 +158,14 @@ internal sealed class TierChecks
                 $"Swept: a restored topic needs {key}."
             );
             Assert.False(_ofCatalog.Contains(key), $"Swept: the newest catalog needs {key}.");
+            History.OnDeleted(key);
         }
         else if (Keys.CatalogOrNull(key) is { } id && !IsForeign(id) && !(id.Version <= _catalog?.Id.Version))
         {
             _cluster.World.Count(Happening.Catalog);
             _catalog = (id, CatalogFormat.Decode(id, bytes));
             _ofCatalog = [key, .. NeededBy(_catalog.Value.Image, "the newest catalog")];
+            History.OnCatalog(key, _ofCatalog);
         }
     }
 

@@ -103,7 +103,11 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         _world.After(20_000, _checks.Bucket.Mend);
         cluster.DeleteTopic();
         _world.After(_world.Random.Next(6000), cluster.Quorum.Depose);
-        _world.Run((int)cluster.Settings.Tiering!.TrashMs + _world.Random.Next(-100, 400));
+        var options = cluster.Settings.Tiering!;
+        _world.Run(
+            (int)options.TrashMs
+                + _world.Random.Next(-100, 2 * (int)(options.SweepIntervalMs + options.CatalogIntervalMs))
+        );
         var deleted = cluster.Quorum.Topic!;
         var topic = new NewTopic(
             _world.NewId(),

@@ -16,7 +16,7 @@ internal sealed record MessageSample(NodeApi Api, string Name, Func<byte[]> Writ
         B = new("ffeeddcc-bbaa-9988-7766-554433221100");
 
     public static IEnumerable<MessageSample> All =>
-        [.. QuorumSamples.All, .. BrokerSamples.All, .. AdminSamples.All, .. ShareSamples.All];
+        [.. QuorumSamples.All, .. BrokerSamples.All, .. AdminSamples.All, .. ShareSamples.All, .. SavepointSamples.All];
 
     /// <summary>Every release passes over bytes after the fields that it knows, so fields may be appended.</summary>
     public bool MayGrow { get; init; }

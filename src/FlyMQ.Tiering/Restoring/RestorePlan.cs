@@ -1,0 +1,313 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Records;
+using static FlyMQ.Tiering.Restoring.CatalogHistory;
+
+namespace FlyMQ.Tiering.Restoring;
+
+/// <summary>What an operator asks of a restore.</summary>
+/// <param name="AtMs">Null for all that the bucket has.</param>
+/// <param name="TakesAllRecords">Even if a transaction then comes back in part, or a group skips work.</param>
+internal sealed record RestoreWish(long? AtMs = null, bool TakesAllRecords = false);
+
+/// <summary>
+/// Decides which records the tiered topics of a restore get. Partitions are uploaded one by one, so those with
+/// transactions go back to the last savepoint that all have reached. Its methods throw <see cref="RestoreException"/> and
+/// <see cref="ObjectStoreException"/>.
+/// </summary>
+/// <param name="chosen">The catalog that is restored.</param>
+/// <param name="latest">The last one, or the same. It may have records that were written before the chosen one.</param>
+/// <param name="topics">Of the chosen catalog.</param>
+internal sealed class RestorePlan(
+    CatalogHistory history,
+    LoadedCatalog chosen,
+    LoadedCatalog latest,
+    TopicImage[] topics
+)
+{
+    private const int ReadsAtOnce = 32;
+
+    /// <summary>Each has a range in memory.</summary>
+    private const int WritesAtOnce = 4;
+
+    private readonly Dictionary<TopicIdPartition, long> _leftOut = [];
+    private readonly Dictionary<TopicIdPartition, long> _cutAtMs = [];
+    private Dictionary<TopicIdPartition, RestoredLog> _logs = [];
+
+    /// <summary>The last catalog whose savepoint all partitions reach. Null if none was found or needed.</summary>
+    public LoadedCatalog? Consistent { get; private set; }
+
+    /// <summary>The image version of the oldest catalog whose objects it may use.</summary>
+    public long OldestVersion { get; private set; } = chosen.Image.Version;
+
+    public bool WritesObjects => _logs.Values.Any(log => log.IsRewritten);
+
+    /// <summary>Reads the bucket, and changes nothing.</summary>
+    /// <param name="groupsTopic">The topic of the groups' offsets, if those are restored too.</param>
+    public async Task MakeAsync(RestoreWish wish, string? groupsTopic)
+    {
+        var all = topics.SelectMany(topic =>
+            topic.Pointers.Select((_, index) => new TopicIdPartition(topic.Id, index))
+        );
+        _logs = await GatherAsync(chosen, [.. all], isCut: wish.AtMs is not null).ConfigureAwait(false);
+        if (wish.AtMs is not null && _logs.Keys.Any(id => chosen.EndOf(id) is null))
+        {
+            history.Notes.Add(
+                "The catalog does not know where all partitions ended. Some get only what had been uploaded by then."
+            );
+        }
+
+        if (
+            !wish.TakesAllRecords
+            && (groupsTopic is not null || _logs.Values.Any(log => log.HasTransactionsFrom(Offset.Zero)))
+        )
+        {
+            await GoBackAsync(groupsTopic).ConfigureAwait(false);
+        }
+    }
+
+    public List<RestorePoint> PointsOf(TopicImage topic) =>
+        [
+            .. from index in Enumerable.Range(0, topic.Pointers.Length)
+            let log = _logs[new(topic.Id, index)]
+            let lastMs = log.LastTimestampMs > _cutAtMs.GetValueOrDefault(log.Id, long.MaxValue)
+                ? _cutAtMs[log.Id]
+                : log.LastTimestampMs
+            select new RestorePoint(index, log.Start, log.End, lastMs, log.Problem)
+            {
+                LeftOut = _leftOut.GetValueOrDefault(log.Id),
+            },
+        ];
+
+    /// <summary>Null for a partition that is not tiered.</summary>
+    public (Offset Start, Offset End)? BoundsOf(TopicIdPartition partition) =>
+        _logs.GetValueOrDefault(partition) is { } log ? (log.Start, log.End) : null;
+
+    /// <summary>Writes the objects of the partitions that end at a savepoint.</summary>
+    /// <param name="target">The folder of the restoring cluster.</param>
+    /// <returns>The topics, with the pointers of this plan.</returns>
+    public async Task<List<TopicImage>> WriteAsync(Bucket target, Func<ObjectId> newId, TieringOptions options)
+    {
+        Dictionary<TopicIdPartition, TierPointer> pointers = [];
+        foreach (var piece in _logs.Values.OrderBy(log => log.IsRewritten).Chunk(WritesAtOnce))
+        {
+            var damage = new string?[piece.Length];
+            var writes = piece.Select(
+                (log, place) => log.WriteAsync(target, newId, options.BlockBytes, why => damage[place] = why)
+            );
+            foreach (var (log, pointer, why) in piece.Zip(await Task.WhenAll(writes).ConfigureAwait(false), damage))
+            {
+                pointers[log.Id] = pointer;
+                history.Notes.AddRange(why is null ? [] : [$"{why} So {NameOf(log.Id)} ends at offset {log.End}."]);
+            }
+        }
+
+        return
+        [
+            .. topics.Select(topic =>
+                topic with
+                {
+                    Pointers = [.. topic.Pointers.Select((_, index) => pointers[new(topic.Id, index)])],
+                }
+            ),
+        ];
+    }
+
+    private static async Task<List<TResult>> ForEachAsync<T, TResult>(IEnumerable<T> items, Func<T, Task<TResult>> call)
+    {
+        List<TResult> results = [];
+        foreach (var piece in items.Chunk(ReadsAtOnce))
+        {
+            results.AddRange(await Task.WhenAll(piece.Select(call)).ConfigureAwait(false));
+        }
+
+        return results;
+    }
+
+    private string NameOf(TopicIdPartition id) => $"{chosen.TopicOrNull(id.TopicId)!.Name}-{id.Partition}";
+
+    /// <summary>The partitions as a catalog has them.</summary>
+    /// <param name="isCut">They end at its savepoint, with the records that were uploaded later.</param>
+    private async Task<Dictionary<TopicIdPartition, RestoredLog>> GatherAsync(
+        LoadedCatalog catalog,
+        TopicIdPartition[] partitions,
+        bool isCut
+    )
+    {
+        OldestVersion = Math.Min(OldestVersion, catalog.Image.Version);
+        var loaded = await ForEachAsync(partitions, id => LoadAsync(catalog, id)).ConfigureAwait(false);
+        var logs = loaded.ToDictionary(log => log.Id);
+        var goals = loaded.ToDictionary(log => log.Id, log => (isCut ? catalog.EndOf(log.Id)?.End : null) ?? log.End);
+        var broken = loaded.FindAll(log => log.Problem is not null);
+        foreach (var log in broken)
+        {
+            logs[log.Id] = await FallBackAsync(log).ConfigureAwait(false);
+        }
+
+        await ExtendAsync([.. logs.Values], goals, catalog.Place + 1).ConfigureAwait(false);
+        foreach (var log in logs.Values)
+        {
+            var saved = isCut ? catalog.EndOf(log.Id) : null;
+            log.CutAt(goals[log.Id], saved?.Undecided ?? []);
+            if (saved is not null)
+            {
+                _cutAtMs[log.Id] = catalog.WrittenAtMs;
+            }
+
+            var problem = broken.Find(each => each.Id == log.Id && each != log)?.Problem;
+            if (log.End < goals[log.Id] && (problem is not null || log.Problem is null))
+            {
+                history.Notes.Add(
+                    $"{NameOf(log.Id)} lacks the offsets {log.End} to {goals[log.Id] - 1}. {problem ?? "The bucket has not got them."}"
+                );
+            }
+        }
+
+        return logs;
+    }
+
+    private Task<RestoredLog> LoadAsync(LoadedCatalog catalog, TopicIdPartition id) =>
+        RestoredLog.LoadAsync(history.Bucket, catalog.TopicOrNull(id.TopicId)!, id.Partition);
+
+    /// <returns>The partition by the last manifest before a damaged one. Without any it stays as it is.</returns>
+    private async Task<RestoredLog> FallBackAsync(RestoredLog broken)
+    {
+        for (var log = broken; ; )
+        {
+            var earlier = await history
+                .FindAsync(history.PlaceBefore(log.Pointer.Revision), -1, static _ => true)
+                .ConfigureAwait(false);
+            if (
+                earlier?.Image.PointerOrNull(log.Id) is not { } pointer
+                || !pointer.Continues(log.Pointer)
+                || pointer.End <= broken.Start
+            )
+            {
+                return broken;
+            }
+
+            if ((log = await LoadAsync(earlier, log.Id).ConfigureAwait(false)).Problem is null)
+            {
+                OldestVersion = Math.Min(OldestVersion, earlier.Image.Version);
+                log.DeleteBefore(broken.Start);
+                return log;
+            }
+        }
+    }
+
+    /// <summary>The latest pointer usually has the ranges. After a purge or a compaction, the catalogs in between have.</summary>
+    private async Task ExtendAsync(List<RestoredLog> logs, Dictionary<TopicIdPartition, Offset> goals, int place)
+    {
+        logs.RemoveAll(log => log.End >= goals[log.Id] || log.Problem is not null);
+        var direct = logs.FindAll(log => log.IsContinuedBy(latest.Image.PointerOrNull(log.Id)));
+        var damage = await ForEachAsync(direct, log => ExtendAsync(log, latest)).ConfigureAwait(false);
+        logs = [.. logs.Except(direct.Where((_, index) => damage[index] is null))];
+        while (logs.Count > 0 && place <= latest.Place)
+        {
+            var next = await history.FindAsync(place, step: 1, static _ => true).ConfigureAwait(false) ?? latest;
+            logs.RemoveAll(log => !log.Pointer.Continues(next.Image.PointerOrNull(log.Id)));
+            await ForEachAsync(logs, log => ExtendAsync(log, next)).ConfigureAwait(false);
+            logs.RemoveAll(log => log.End >= goals[log.Id] || next.Image.PointerOrNull(log.Id)!.Start > log.End);
+            place = next.Place + 1;
+        }
+
+        Task<string?> ExtendAsync(RestoredLog log, LoadedCatalog later) =>
+            later.Image.PointerOrNull(log.Id) is { } pointer && pointer.CleanedBelow <= log.End
+                ? log.ExtendAsync(pointer, goals[log.Id])
+                : Task.FromResult<string?>(null);
+    }
+
+    private async Task GoBackAsync(string? groupsTopic)
+    {
+        var place =
+            topics is [var only] && chosen.Image.TopicOrNull(only.Id) is null
+                ? await history.PlaceBeforeDeletionAsync(only.Id).ConfigureAwait(false)
+                : chosen.Place;
+        RestoredLog? laggard = null;
+        var found = await history
+            .FindAsync(place, step: -1, catalog =>
+            {
+                var behind = _logs.Values.FirstOrDefault(log => !Reaches(log, catalog));
+                laggard = behind ?? laggard;
+                return !HasSavepoints(catalog) || (behind is null && IsWhole(catalog));
+            })
+            .ConfigureAwait(false);
+        if (found is null || !HasSavepoints(found))
+        {
+            history.Notes.Add(
+                "The bucket has no savepoint that all partitions reach. A transaction may come back in part, "
+                    + "and a group may stand beyond records whose output is missing."
+            );
+            return;
+        }
+
+        Consistent = found;
+        await CutAsync(found).ConfigureAwait(false);
+        if (_leftOut.Count > 0)
+        {
+            var cause = laggard is null ? "" : $", because the bucket has no more of {NameOf(laggard.Id)}";
+            history.Notes.Add(
+                $"Partitions with transactions end at {TextOf(found.WrittenAtMs)}{cause}. "
+                    + $"--all-records adds {_leftOut.Values.Sum()} later offsets, among which a transaction may be incomplete."
+            );
+        }
+
+        static bool HasSavepoints(LoadedCatalog catalog) =>
+            MetadataVersions.Of(catalog.Image) >= MetadataVersions.Backups;
+
+        bool IsWhole(LoadedCatalog catalog) =>
+            catalog.Content.Savepoint is { IsBetweenCommits: true, Groups: var groups }
+            && !(groupsTopic is not null && groups.Length < catalog.Image.TopicOrNull(groupsTopic)?.Partitions.Length);
+
+        static bool Reaches(RestoredLog log, LoadedCatalog catalog) =>
+            !log.Pointer.Continues(catalog.Image.PointerOrNull(log.Id))
+            || (catalog.EndOf(log.Id) is { } saved && (saved.UploadsLate || saved.End <= log.End));
+    }
+
+    private async Task CutAsync(LoadedCatalog point)
+    {
+        if (point.Place == chosen.Place && _cutAtMs.Count > 0)
+        {
+            return;
+        }
+
+        // The later manifest may have lost records to a compaction that the cut takes back, so the point's is used.
+        TopicIdPartition[] cut =
+        [
+            .. from log in _logs.Values
+            let saved = log.Pointer.Continues(point.Image.PointerOrNull(log.Id)) ? point.EndOf(log.Id) : null
+            where
+                saved is not null
+                && log.HasTransactionsFrom(
+                    saved.Undecided.Select(open => open.FirstOffset).Aggregate(saved.End, Offset.Min)
+                )
+            select log.Id,
+        ];
+        foreach (var log in (await GatherAsync(point, cut, isCut: true).ConfigureAwait(false)).Values)
+        {
+            var whole = _logs[log.Id];
+            log.DeleteBefore(whole.Start);
+            _logs[log.Id] = log;
+            NoteCut(log, whole.End);
+        }
+
+        // All transactions of a partition that is younger than the point came after it.
+        foreach (var log in _logs.Values.Where(log => IsYounger(log.Id) && log.HasTransactionsFrom(Offset.Zero)))
+        {
+            var end = log.End;
+            log.CutAt(log.Start, []);
+            NoteCut(log, end);
+        }
+
+        bool IsYounger(TopicIdPartition id) =>
+            point.Image.PartitionOrNull(id) is null && RestoredTopicIds.VersionOf(id.TopicId) == 0;
+
+        void NoteCut(RestoredLog log, Offset formerEnd)
+        {
+            if (formerEnd > log.End)
+            {
+                _leftOut[log.Id] = formerEnd - log.End;
+            }
+        }
+    }
+}
