@@ -42,6 +42,11 @@ internal sealed partial class PartitionEvents(ILogger logger, string topic, int 
     [LoggerMessage(5021, LogLevel.Warning, "The transaction of producer {ProducerId} at offset {Offset} of {Topic}-{Partition} counts as committed: another replica had removed its marker before this one could copy it.")]
     private static partial void CommitsWithoutMarker(ILogger logger, string topic, int partition, long producerId, Offset offset);
 
+    [LoggerMessage(5030, LogLevel.Warning, "The replica of {Topic}-{Partition} on node {Node} stands at offset {Offset}, and cannot catch up. {Reason}")]
+    private static partial void FollowerCannotJoin(ILogger logger, string topic, int partition, int node, Offset offset, string reason);
+
+    public void FollowerCannotJoin(int node, Offset offset, string reason) => FollowerCannotJoin(logger, topic, partition, node, offset, reason);
+
     public void CommitsWithoutMarker(long producerId, Offset offset) => CommitsWithoutMarker(logger, topic, partition, producerId, offset);
 
     public void KeepsCommitted(Offset offset, Offset highWatermark) => KeepsCommitted(logger, topic, partition, offset, highWatermark);

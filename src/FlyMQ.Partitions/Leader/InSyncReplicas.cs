@@ -176,6 +176,12 @@ internal sealed class InSyncReplicas
     public bool CanServe(int replica, Offset from) =>
         Find(replica) is { IsInSync: true } follower && follower.Start <= from && from <= follower.Flushed;
 
+    /// <summary>Whether a follower may begin again. An empty log deletes nothing for that, so it may stay in sync.</summary>
+    /// <remarks>All replicas of a restored topic begin so, and the bucket has their committed records.</remarks>
+    public bool TryRelease(Follower follower, in ReplicaPosition position) =>
+        (position is { End.Value: 0, State: not FollowerState.Broken } && HasAllCommitted(follower))
+        || TryRelease(follower);
+
     /// <summary>Whether a follower may delete its log: nobody can elect it before it has fetched again.</summary>
     public bool TryRelease(Follower follower)
     {
@@ -382,6 +388,7 @@ internal sealed class InSyncReplicas
         // Fields, because they change in place.
         public FollowerPace Pace;
         public Probation Probation;
+        public Standstill Standstill;
 
         public int Id => id;
 

@@ -212,6 +212,26 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
         out bool isInSync
     )
     {
+        var answer = Answer(replica, link, fetch, position, mayJoin, out isInSync, out var obstacle);
+        if (obstacle is not null)
+        {
+            partition.Events.FollowerCannotJoin(replica, position.End, obstacle);
+        }
+
+        return answer;
+    }
+
+    /// <param name="obstacle">Set once, when the follower has stood before it for a while.</param>
+    private ReplicaAnswer Answer(
+        int replica,
+        FetchLink link,
+        in ReplicaFetchHead fetch,
+        in ReplicaPosition position,
+        bool mayJoin,
+        out bool isInSync,
+        out string? obstacle
+    )
+    {
         // DeleteRecords can leave the start inside a batch, and a follower takes whole batches.
         var log = partition.Log;
         var first = log.StartOffset;
@@ -221,7 +241,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             first = Offset.Min(first, log.Locate(first, mayReadFiles: true)?.BaseOffset ?? first);
         }
 
-        isInSync = false;
+        (isInSync, obstacle) = (false, null);
         ReplicaAnswer answer;
         bool advanced;
         lock (partition.Gate)
@@ -248,9 +268,16 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             if (answer.Kind != ReplicaAnswerKind.Records)
             {
                 follower.JoinsUntilMs = null;
-                return answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower) ? default : answer;
+                var isWithheld = answer.Kind == ReplicaAnswerKind.Restart && !isr.TryRelease(follower, position);
+                if (follower.Standstill.HasLasted(position.End, partition.MonotonicMs()))
+                {
+                    obstacle = ObstacleOf(answer, isWithheld);
+                }
+
+                return isWithheld ? default : answer;
             }
 
+            follower.Standstill = default;
             var hasCleaned =
                 (follower.CleanUpTo, follower.CleanGoal, follower.IsPlain)
                 != (position.CleanUpTo, position.CleanGoal, position.IsPlain);
@@ -277,6 +304,12 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 
         return answer;
     }
+
+    private static string ObstacleOf(in ReplicaAnswer answer, bool isWithheld) =>
+        isWithheld ? "Its log does not fit this one, and is kept because it may be elected."
+        : answer.Kind == ReplicaAnswerKind.Restart
+            ? $"It has to begin again at offset {answer.Offset}. In a tiered topic its node needs the bucket for that."
+        : $"It has to cut its log at offset {answer.Offset}. Its node's log says why it does not.";
 
     /// <summary>Under the lock.</summary>
     private ReplicaAnswer Compare(in ReplicaPosition position, Offset first, bool hasAllCommitted)
