@@ -136,7 +136,7 @@ public sealed record BrokerParts
     /// <summary>The limits of the log cleaner as they are now. They hold for compaction in the bucket too.</summary>
     internal Func<Storage.Compaction.CleanerOptions>? CleanerNow { get; init; }
 
-    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketAddress, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow };
+    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketAddress, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow, Configs = Configs };
 
     /// <summary>Encrypts the credentials of mirrors.</summary>
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);

@@ -22,6 +22,9 @@ public sealed record TopicImage(
     /// <summary>Some of its partitions still read objects of the topic that they were restored from.</summary>
     internal bool IsRestoring => Pointers.Any(static pointer => !pointer.Sources.IsEmpty);
 
+    /// <summary>The records that would go without its <see cref="RetentionHold"/>; null if no partition has one.</summary>
+    internal long? HeldRecords => Pointers.Any(static p => p.Hold is not null) ? Pointers.Sum(static p => p.Hold?.Records) : null;
+
     internal TierPointer? PointerOrNull(int partition) =>
         (uint)partition < (uint)Pointers.Length ? Pointers[partition] : null;
 

@@ -32,6 +32,9 @@ internal sealed class NodeTiers(TierParts parts)
         : parts.Store is null && Logs().Length > 0 ? "This node has tiered partitions, and its settings name no bucket."
         : null;
 
+    /// <summary>Says how many records wait for an operator in the partitions that this node leads; null if none do.</summary>
+    public string? HoldWarning { get; set; }
+
     /// <summary>The bucket for work in the background. It repeats a call without an answer, and reports each failure.</summary>
     public Bucket BucketFor(TierWork work, Partition? partition = null)
     {

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
@@ -26,6 +27,9 @@ internal sealed record TierParts
 
     /// <summary>The limits of the log cleaner as they are now.</summary>
     public Func<CleanerOptions> Cleaner { get; init; } = static () => new CleanerOptions();
+
+    /// <summary>Without it, catalogs lack the values that topics inherit.</summary>
+    public ConfigResolver? Configs { get; init; }
 
     public required Func<ClusterImage> Image { get; init; }
 

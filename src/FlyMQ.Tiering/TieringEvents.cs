@@ -116,7 +116,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     [LoggerMessage(
         9020,
         LogLevel.Information,
-        "The restored topic {Topic} has its own copies of all objects, and no longer needs its source."
+        "The restored topic {Topic} has its own copies of the restored records. Keep the source while flymq-cli tiering status counts partitions that are restoring, and for all that was not restored."
     )]
     public partial void Copied(string topic);
 

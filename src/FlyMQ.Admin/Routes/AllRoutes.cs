@@ -18,6 +18,7 @@ internal static class AllRoutes
         CordonRoutes.Map(Area("Cluster"));
         TopicRoutes.Map(Area("Topics"));
         RestoreRoute.Map(Area("Topics"));
+        RetentionHoldRoute.Map(Area("Topics"));
         TieringRoutes.Map(Area("Tiered storage"));
         ConfigRoutes.Map(Area("Configurations"));
         LogLevelRoutes.Map(Area("Configurations"));

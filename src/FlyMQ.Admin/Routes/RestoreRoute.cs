@@ -39,7 +39,11 @@ internal static class RestoreRoute
                     point.LastTimestampMs,
                     point.Problem
                 ))
-            );
+            )
+            {
+                HeldRecords = restored.HeldRecords,
+                KnowsInherited = restored.KnowsInherited,
+            };
         }
         catch (IOException error) when (error is RestoreException or ObjectStoreException)
         {

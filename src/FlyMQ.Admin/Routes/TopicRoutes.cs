@@ -350,6 +350,7 @@ internal static class TopicRoutes
                 ? call.Parts.Configs.TopicConfig(call.Image, topic).Compact
                 : null,
             Mirror = topic.Mirror?.Mirror,
+            HeldRecords = topic.HeldRecords,
         };
     }
 }

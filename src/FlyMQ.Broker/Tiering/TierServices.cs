@@ -4,6 +4,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -46,6 +47,7 @@ internal sealed class TierServices : IAsyncDisposable
                 Options = settings.Options,
                 Producers = settings.Producers,
                 Cleaner = settings.CleanerNow ?? (static () => new CleanerOptions()),
+                Configs = settings.Configs,
                 Image = () => metadata.Image,
                 ProposeAsync = ProposeAsync,
                 OnDiskAsync = OnOwnThreadAsync,
@@ -136,6 +138,8 @@ internal sealed record TierSettings(
 )
 {
     public string Prefix => Address.Prefix;
+
+    public required ConfigResolver Configs { get; init; }
 
     public Func<CleanerOptions>? CleanerNow { get; init; }
 }

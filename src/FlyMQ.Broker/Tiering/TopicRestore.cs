@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
@@ -7,6 +9,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Holding;
 using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Broker.Tiering;
@@ -42,7 +45,8 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         other = other?.Bucket.Keys.Root == keys.Root ? null : other;
         var bucket = other?.Bucket ?? own;
         var (source, deletedAtMs) = Find(other?.Catalog ?? metadata.Image);
-        var topic = Place(metadata.Image, source);
+        var (configs, rules, knowsInherited) = SettingsOf(other?.Catalog, source, metadata.Image, settings);
+        var topic = Place(metadata.Image, source) with { Configs = configs };
         var command = new RestoreTopic(
             Guid.NewGuid(),
             topic,
@@ -52,7 +56,8 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
             Foreign = other is null ? null : source,
             ForeignVersion = other?.Catalog.Version ?? 0,
         };
-        var points = await RestorePoint.OfAsync(bucket, [source]).ConfigureAwait(false);
+        var points = await RestorePoint.OfAsync(bucket, [source], _ => rules).ConfigureAwait(false);
+        var held = HeldRecordsOf(points[source.Name], rules, metadata.Image);
         var address = settings.Address.Of(bucket.Keys.Root);
         var result = IsDryRun
             ? MetadataStateMachine.Apply(metadata.Image, command with { Limits = metadata.Limits }).Result
@@ -61,10 +66,41 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
                 .ConfigureAwait(false);
         return result.OutcomeOf(0) is (not ErrorCode.None and var error, var message)
             ? throw new RestoreException(error, message ?? "")
-            : new RestoredTopic(address, deletedAtMs, topic.Assignments[0].Length, [.. points[source.Name]]);
+            : new RestoredTopic(address, deletedAtMs, topic.Assignments[0].Length, [.. points[source.Name]])
+            {
+                HeldRecords = held,
+                KnowsInherited = knowsInherited,
+            };
     }
 
     private static RestoreException Bad(string message) => new(ErrorCode.InvalidRequest, message);
+
+    /// <param name="catalog">Null if the source is a topic of this image.</param>
+    private static (ImmutableSortedDictionary<string, string>, HeldRules, bool KnowsInherited) SettingsOf(
+        ClusterImage? catalog,
+        TopicImage source,
+        ClusterImage image,
+        TierSettings settings
+    )
+    {
+        var configs = InheritedConfigs.ForRestore(catalog ?? image, source, settings.Configs, image);
+        var nowMs = TimeOfDay.Of(settings.Time).EarliestMs;
+        var rules = HeldRules.Of(settings.Configs, image, source with { Configs = configs }, nowMs);
+        return (configs, rules, InheritedConfigs.KeptFor(catalog ?? image, source.Id) is not null);
+    }
+
+    /// <returns>Null if the new topic's retention is not held.</returns>
+    private static long? HeldRecordsOf(IEnumerable<RestorePoint> points, HeldRules rules, ClusterImage image)
+    {
+        var records = points.Sum(point => point.HeldRecords);
+        var what = $"Retention would take {records} of the restored records at once. Holding it back";
+        if (MetadataVersions.Lacking(image, MetadataVersions.Backups, what) is { } lacking)
+        {
+            return records > 0 ? throw Bad(lacking) : null;
+        }
+
+        return rules.KeepAll || points.All(point => point.Start >= point.End) ? null : records;
+    }
 
     private void RequireNewTopic(ClusterImage image)
     {
@@ -117,9 +153,11 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
 /// <param name="Source">The address of the source cluster.</param>
 /// <param name="DeletedAtMs">Null unless the topic came from the trash.</param>
 /// <param name="Points">A source that is still written to may give more.</param>
-internal sealed record RestoredTopic(
-    string Source,
-    long? DeletedAtMs,
-    int ReplicationFactor,
-    List<RestorePoint> Points
-);
+internal sealed record RestoredTopic(string Source, long? DeletedAtMs, int ReplicationFactor, List<RestorePoint> Points)
+{
+    /// <inheritdoc cref="TopicImage.HeldRecords"/>
+    public long? HeldRecords { get; init; }
+
+    /// <summary>The source has kept its <see cref="InheritedConfigs"/>.</summary>
+    public bool KnowsInherited { get; init; }
+}

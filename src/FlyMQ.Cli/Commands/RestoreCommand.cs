@@ -51,6 +51,15 @@ internal static class RestoreCommand
             report.Line($"The records of partition {broken.Partition} cannot be read. {broken.Problem}", Tone.Bad);
         }
 
+        if (!restored.KnowsInherited)
+        {
+            report.Line(
+                "The source has not kept its nodes' defaults. Check retention.ms and cleanup.policy.",
+                Tone.Warning
+            );
+        }
+
+        report.Add(AllowRetentionCommand.NoticeOf(restored.Name, restored.HeldRecords));
         return new Answer(Json.Of(restored), grid, report);
     }
 }

@@ -37,25 +37,21 @@ internal static class TieringCommands
                     ("trash", Json.ArrayOf(trash))
                 );
                 run.Show(
-                    new Answer(
-                        json,
-                        grid,
-                        ReportOf(tiering, topics.Count).TableIfAny(grid).TableIfAny(TrashGrid(trash))
-                    )
+                    new Answer(json, grid, ReportOf(tiering, topics).TableIfAny(grid).TableIfAny(TrashGrid(trash)))
                 );
                 run.ExitCode = tiering is { Stranger: null, Problems: [] } ? Exits.Ok : Exits.Bad;
             }
         );
 
-    private static Report ReportOf(TieringInfo tiering, int topics)
+    private static Report ReportOf(TieringInfo tiering, IReadOnlyCollection<TopicInfo> topics)
     {
-        if (tiering is { HasBucket: false, Problems: [] } && topics == 0)
+        if (tiering is { HasBucket: false, Problems: [] } && topics.Count == 0)
         {
             return new Report().Line("No topic can be tiered, because this node has no tiering.url.");
         }
 
         var report = new Report().Facts(
-            ("Tiered topics", topics),
+            ("Tiered topics", topics.Count),
             ("Newest catalog", Cell.Time(tiering.CatalogTime?.ToUnixTimeMilliseconds())),
             ("Trash", tiering.TrashHours == 0 ? "off" : Words.Count(tiering.TrashHours, "hour"))
         );
@@ -64,6 +60,11 @@ internal static class TieringCommands
             report.Line(
                 $"A restore is still copying {Words.Count(tiering.RestoringPartitions, "partition")}. Keep its source."
             );
+        }
+
+        foreach (var topic in topics)
+        {
+            report.Add(AllowRetentionCommand.NoticeOf(topic.Name, topic.HeldRecords));
         }
 
         foreach (var problem in tiering.Problems)

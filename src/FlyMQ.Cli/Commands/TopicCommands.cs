@@ -20,6 +20,7 @@ internal static class TopicCommands
             Purge(),
             Delete(),
             RestoreCommand.Create(),
+            AllowRetentionCommand.Create(),
         };
 
     public static ApiPath PathOf(Invocation run, string? part = null) =>
@@ -91,6 +92,7 @@ internal static class TopicCommands
                                 ("Compacted", topic.Compacted is { } compacted ? (Cell)compacted : (Cell)(string?)null),
                                 .. TierFacts(topic),
                             ])
+                            .Add(AllowRetentionCommand.NoticeOf(topic.Name, topic.HeldRecords))
                             .Add(
                                 topic.Mirror is { } mirror
                                     ? new Report().Line($"The mirror {mirror} copies it, so it takes no producers.")

@@ -18,7 +18,14 @@ internal sealed record RestoreResult(
     long? DeletedAtMs,
     int ReplicationFactor,
     IReadOnlyList<RestoredPartition> Partitions
-);
+)
+{
+    /// <inheritdoc cref="TopicInfo.HeldRecords"/>
+    public long? HeldRecords { get; init; }
+
+    /// <summary>False if the source has not kept the values that the topic took from its nodes' files.</summary>
+    public bool KnowsInherited { get; init; } = true;
+}
 
 /// <param name="CompleteUpToMs">The greatest timestamp among its last records. Null without records.</param>
 /// <param name="Problem">Names an object that is missing or damaged, without which the records cannot be read.</param>

@@ -32,6 +32,9 @@ public sealed record TopicInfo(
     /// <summary>True if <c>cleanup.policy</c> has <c>compact</c>. Null for a user who may not read the topic's configuration.</summary>
     public bool? Compacted { get; init; }
 
+    /// <summary>The most records that retention would take now. Null unless it is held since a restore.</summary>
+    public long? HeldRecords { get; init; }
+
     /// <summary>The size of its records in the bucket. Null unless the topic is tiered.</summary>
     public long? RemoteBytes { get; init; }
 

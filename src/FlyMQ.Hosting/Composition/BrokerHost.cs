@@ -139,6 +139,7 @@ internal sealed class BrokerHost : IRunningBroker
             StuckQueues = _broker.Sharing.Shares.All.Count(static share => share.IsStuck),
             TieringStoppage = _broker.Tiering?.Tiers.Stoppage,
             HasTieringFailed = _broker.Tiering?.Tiers.Parts.Events.HasFailed == true,
+            RetentionHold = _broker.Tiering?.Tiers.HoldWarning,
             IsMirrorFailing = _broker.MirrorChecks.IsAnyFailing,
             RefusedForMemory = _guard!.HasRefused,
             Canary = _broker.Canary,

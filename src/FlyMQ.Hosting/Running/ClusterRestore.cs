@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Raft;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
@@ -10,6 +11,7 @@ using FlyMQ.Server.Running;
 using FlyMQ.Storage;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Holding;
 using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Hosting.Running;
@@ -31,6 +33,9 @@ internal sealed class ClusterRestore
         (_options, _quorum, _files) = (options, quorum, files);
 
     public required RestoreSource Source { get; init; }
+
+    /// <summary>The new cluster's first image, without its id and users.</summary>
+    public required ClusterImage Preview { get; init; }
 
     /// <summary>By topic, for the tiered ones.</summary>
     public required ILookup<string, RestorePoint> Points { get; init; }
@@ -66,12 +71,22 @@ internal sealed class ClusterRestore
         RequireEmpty(options, files);
         var source = await RestoreSource.OpenAsync(store, options.Bucket.Address, address, cancellation);
         var topics = source.Catalog.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal);
+        var configs = new ConfigResolver(quorum.NodeId, options.KafkaBrokerConfigs);
+        var preview = new RestoredImage(Guid.Empty, [], quorum.VoterIds, quorum.NodeId) { Configs = configs }.From(
+            source.Catalog,
+            source.Bucket.Keys.Root,
+            []
+        );
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         return new ClusterRestore(options, quorum, files)
         {
+            Preview = preview,
             Source = source,
             Users = UsersOf(source, options.Tiering.CatalogSecret),
             Groups = new RestoredGroups(source.Catalog, await source.GroupsAsync()),
-            Points = await RestorePoint.OfAsync(source.Bucket, topics),
+            Points = await RestorePoint.OfAsync(source.Bucket, topics, topic =>
+                HeldRules.Of(configs, preview, preview.Topics[topic.Name], nowMs)
+            ),
         };
     }
 
@@ -101,12 +116,10 @@ internal sealed class ClusterRestore
 
         _files.SyncFolder(folder);
         var admin = Users is null or [] ? AdminUser.Create(folder, _options.AdminPassword) : null;
-        var image = new RestoredImage(
-            Guid.NewGuid(),
-            [.. RandomNumberGenerator.GetBytes(32)],
-            Nodes,
-            _quorum.NodeId
-        ).From(Source.Catalog, Source.Bucket.Keys.Root, admin is null ? Users!.Value : [admin.User]);
+        var image = new RestoredImage(Guid.NewGuid(), [.. RandomNumberGenerator.GetBytes(32)], Nodes, _quorum.NodeId)
+        {
+            Configs = new ConfigResolver(_quorum.NodeId, _options.KafkaBrokerConfigs),
+        }.From(Source.Catalog, Source.Bucket.Keys.Root, admin is null ? Users!.Value : [admin.User]);
         await Groups.WriteAsync(_files, _options.State.Limit(_options.Storage), image, time);
         RestoredMetadata.Write(_quorum, image);
         FolderIdentity.WriteNew(_files, folder, _quorum.NodeId, image);

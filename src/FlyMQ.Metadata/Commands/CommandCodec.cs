@@ -107,6 +107,8 @@ public static class CommandCodec
             (CommandType.HoldPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => HoldPartitions.Read(head.Id, ref r)),
             (CommandType.ExpireCatalogs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ExpireCatalogs.Read(head.Id, ref r)),
             (CommandType.EmptyTrash, 1, _, _, _) => reader.Struct((ref MetadataReader r) => EmptyTrash.Read(head.Id, ref r)),
+            (CommandType.NoteInheritedConfigs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => NoteInheritedConfigs.Read(head.Id, ref r)),
+            (CommandType.ChangeRetentionHolds, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ChangeRetentionHolds.Read(head.Id, ref r)),
             (CommandType.RestoreTopic, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RestoreTopic.Read(head.Id, ref r)),
             (CommandType.ForgetSources, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ForgetSources.Read(head.Id, ref r)),
             (CommandType.FenceUploads, 1, _, _, _) => new FenceUploads(head.Id),

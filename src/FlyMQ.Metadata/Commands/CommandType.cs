@@ -49,4 +49,6 @@ internal enum CommandType
     RetryMirroredTopics = 77,
     CopyMirroredAcls = 79,
     ExpireCatalogs = 80,
+    NoteInheritedConfigs = 86,
+    ChangeRetentionHolds = 87,
 }

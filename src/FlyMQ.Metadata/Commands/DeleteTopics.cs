@@ -38,7 +38,7 @@ public sealed record DeleteTopics(Guid Id, ImmutableArray<Guid> TopicIds) : Meta
 
         if (!topic.Pointers.IsEmpty && TrashAtMs is { } at)
         {
-            var (tiers, entry) = (edit.Image.Tiers!, new TrashedTopic(topic with { Mirror = null }, at));
+            var (tiers, entry) = (edit.Image.Tiers!, new TrashedTopic(topic with { Mirror = null }, at) { Inherited = edit.Image.Tiers!.Inherited });
             if (!tiers.Trash.Accepts(entry, Limits))
             {
                 return new CommandItem(topic.Name, id, -1, ErrorCode.PolicyViolation,

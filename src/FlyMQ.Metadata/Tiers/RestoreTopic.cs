@@ -77,7 +77,12 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
             created with
             {
                 Partitions = [.. created.Partitions.Zip(source.Partitions, (fresh, former) => fresh.After(former))],
-                Pointers = [.. source.Pointers.Select(pointer => pointer.RestoredFrom(Source, version))],
+                Pointers =
+                [
+                    .. source.Pointers.Select(pointer =>
+                        RetentionHold.On(pointer.RestoredFrom(Source, version), edit.Image)
+                    ),
+                ],
             }
         );
         return CommandResult.Ok with { Items = [item] };

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tiers;
@@ -10,6 +11,9 @@ namespace FlyMQ.Metadata.Tiers;
 /// <param name="Seed">The one on which the restore runs. It alone has the logs of the brokers' own topics.</param>
 internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret, ImmutableArray<int> Nodes, int Seed)
 {
+    /// <summary>The seed's. Topics keep the values that they would inherit differently from it.</summary>
+    public ConfigResolver Configs { get; init; } = new(Seed, ClusterImage.NoConfigs);
+
     /// <param name="catalog">Has no users.</param>
     /// <param name="root">The beginning of that cluster's keys.</param>
     public ClusterImage From(ClusterImage catalog, string root, IEnumerable<UserImage> users)
@@ -20,6 +24,8 @@ internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret
                 Version = catalog.Version + 1,
                 ClusterId = ClusterId,
                 Secret = Secret,
+                // The new cluster has no node of an earlier release, and its topics need their holds.
+                Features = catalog.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Latest),
                 Brokers = catalog.Brokers.Clear(),
                 AuditHeads = catalog.AuditHeads.Clear(),
                 Deleted = DeletedTopics.None,
@@ -48,7 +54,15 @@ internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret
                 topic with
                 {
                     Partitions = [.. topic.Partitions.Select(former => Place(former, placed++, topic.IsInternal))],
-                    Pointers = [.. topic.Pointers.Select(pointer => pointer.RestoredFrom(source, edit.Image.Version))],
+                    Pointers =
+                    [
+                        .. topic.Pointers.Select(pointer =>
+                            RetentionHold.On(pointer.RestoredFrom(source, edit.Image.Version), edit.Image)
+                        ),
+                    ],
+                    Configs = topic.IsInternal
+                        ? topic.Configs
+                        : InheritedConfigs.ForRestore(catalog, topic, Configs, edit.Image),
                 }
             );
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
 
 namespace FlyMQ.Metadata.Tiers;
@@ -46,15 +47,21 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
-        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0)
+        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0 || pointer.Hold is not null)
         {
             writer.List(pointer.Sources, Write);
             writer.Int(pointer.AdoptedAt);
         }
 
-        if (pointer.HeldAt != 0)
+        if (pointer.HeldAt != 0 || pointer.Hold is not null)
         {
             writer.Int(pointer.HeldAt);
+        }
+
+        if (pointer.Hold is { } hold)
+        {
+            writer.Int(hold.End.Value);
+            writer.Int(hold.Records);
         }
     }
 
@@ -68,6 +75,7 @@ internal static class TierCodec
             Sources = reader.AtEnd ? [] : reader.List(ReadSource),
             AdoptedAt = reader.Int(),
             HeldAt = reader.Int(),
+            Hold = new RetentionHold(new(reader.Int()), reader.Int()) is { End.Value: > 0 } hold ? hold : null,
         };
 
     public static void Write(MetadataWriter writer, TierSource source)
@@ -82,10 +90,14 @@ internal static class TierCodec
     {
         writer.Struct(entry.Topic, Structures.Topic);
         writer.Int(entry.DeletedAtMs);
+        if (entry.Inherited is { } inherited)
+        {
+            writer.Map(inherited);
+        }
     }
 
     public static TrashedTopic ReadTrashed(ref MetadataReader reader) =>
-        new(reader.Struct(Structures.ReadTopic), reader.Int());
+        new(reader.Struct(Structures.ReadTopic), reader.Int()) { Inherited = ReadInheritedOrNull(ref reader) };
 
     public static void Write(MetadataWriter writer, TierImage tiers)
     {
@@ -95,13 +107,13 @@ internal static class TierCodec
         Write(writer, tiers.Stranger ?? default);
         writer.List([.. tiers.Trash.Topics], Write);
         writer.Int(tiers.CatalogAtMs);
-        var hasHistory = tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty;
-        if (tiers.HeldAt != 0 || hasHistory)
+        var hasLaterFields = tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty || tiers.Inherited is not null;
+        if (tiers.HeldAt != 0 || hasLaterFields)
         {
             writer.Int(tiers.HeldAt);
         }
 
-        if (hasHistory)
+        if (hasLaterFields)
         {
             writer.Int(tiers.KeptFrom);
             writer.List(tiers.GivenUp, static (w, topic) =>
@@ -109,6 +121,11 @@ internal static class TierCodec
                 w.Uuid(topic.Id);
                 w.Int(topic.Version);
             });
+        }
+
+        if (tiers.Inherited is { } inherited)
+        {
+            writer.Map(inherited);
         }
     }
 
@@ -124,7 +141,11 @@ internal static class TierCodec
             HeldAt = reader.Int(),
             KeptFrom = reader.Int(),
             GivenUp = reader.List(static (ref MetadataReader r) => new GivenUpTopic(r.Uuid(), r.Int())),
+            Inherited = ReadInheritedOrNull(ref reader),
         };
+
+    private static ImmutableSortedDictionary<string, string>? ReadInheritedOrNull(ref MetadataReader reader) =>
+        reader.Map() is { IsEmpty: false } values ? values : null;
 
     private static ObjectId? ReadIdOrNull(ref MetadataReader reader) =>
         ReadId(ref reader) is var id && id != default ? id : null;

@@ -26,6 +26,9 @@ internal sealed record TierImage
     /// <summary>The image version of the <see cref="HoldPartitions"/> that is in force; else 0.</summary>
     public long HeldAt { get; init; }
 
+    /// <summary>The controller's <see cref="InheritedConfigs"/>; null until it has told them.</summary>
+    public ImmutableSortedDictionary<string, string>? Inherited { get; init; }
+
     public TopicTrash Trash { get; init; } = TopicTrash.Empty;
 
     /// <summary>A sweep may have deleted what only the catalogs before this version need.</summary>

@@ -43,6 +43,9 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>The image version of the <see cref="HoldPartitions"/> for which it takes no records; else 0.</summary>
     public long HeldAt { get; init; }
 
+    /// <summary>Null unless retention waits for an operator since a restore.</summary>
+    public RetentionHold? Hold { get; init; }
+
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
 

@@ -12,6 +12,9 @@ internal sealed record TrashedTopic(TopicImage Topic, long DeletedAtMs)
     private const int TopicBytes = 700;
     private const int PartitionBytes = 400;
 
+    /// <summary><see cref="TierImage.Inherited"/> at the deletion.</summary>
+    public ImmutableSortedDictionary<string, string>? Inherited { get; init; }
+
     /// <summary>The memory that it takes, about.</summary>
     public long Bytes => TopicBytes + ImageLimits.SizeOf(Topic) + ((long)PartitionBytes * Topic.Partitions.Length);
 }

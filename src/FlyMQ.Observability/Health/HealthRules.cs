@@ -165,6 +165,7 @@ internal static class HealthRules
         { TieringStoppage: { } reason } => new Problem("tiering_stopped", $"{reason} Records of tiered topics stay on the disk.", Severe: false),
         { HasTieringFailed: true } => new Problem("tiering_failing", "Tiered storage has had a failure in the last two minutes; the broker's log says which and why.", Severe: false),
         { IsMirrorFailing: true } => new Problem("mirror_failing", "A mirror does not follow its source; flymq-cli mirror status says why.", Severe: false),
+        { RetentionHold: { } warning } => new Problem("retention_held", warning, Severe: false),
         _ => null,
     };
 

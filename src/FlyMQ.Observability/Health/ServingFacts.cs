@@ -41,6 +41,9 @@ public sealed record ServingFacts
     /// <summary>Tiered storage has had a failure in the last two minutes.</summary>
     internal bool HasTieringFailed { get; init; }
 
+    /// <summary>Says how many records of restored topics retention would take; null if none.</summary>
+    internal string? RetentionHold { get; init; }
+
     /// <summary>This node is the controller, and a mirror has a stopped partition or cannot follow its source.</summary>
     internal bool IsMirrorFailing { get; init; }
 

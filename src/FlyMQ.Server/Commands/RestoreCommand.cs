@@ -150,6 +150,7 @@ internal static class RestoreCommand
         List("They get fewer replicas than they had", topic =>
             topic.Partitions[0].Target.Length > restore.Nodes.Length
         );
+        RestoredSettingsReport.Write(restore, topics, output);
         if (restore.Users is null)
         {
             text.WriteLine(

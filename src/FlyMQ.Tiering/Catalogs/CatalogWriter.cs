@@ -20,6 +20,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
 
     private readonly TierParts _parts = tiers.Parts;
     private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly InheritedConfigsUpkeep _inherited = new(tiers.Parts);
     private ClusterImage? _written;
     private ObjectId? _toldStranger;
     private long _nextMs = long.MinValue;
@@ -33,6 +34,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
 
     public async Task RunOnceAsync()
     {
+        await _inherited.RunOnceAsync().ConfigureAwait(false);
         var (image, nowMs, options) = (_parts.Image(), _parts.MonotonicMs(), _parts.Options);
         if (image.Tiers is null || nowMs < _nextMs || !_backoff.IsOver)
         {

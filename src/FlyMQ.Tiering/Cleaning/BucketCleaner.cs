@@ -3,6 +3,7 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Holding;
 using FlyMQ.Tiering.Reading;
 using FlyMQ.Tiering.Uploading;
 
@@ -77,6 +78,7 @@ internal sealed class BucketCleaner(NodeTiers tiers)
     private CompactionConfig? ConfigOf(LedTier led) =>
         led.Log is { Config.Uploads: true, Partition.Log.Config.Compaction: { } config }
         && led.IsCurrent
+        && !HoldUpkeep.StopsCompaction(led.Log, _parts)
         && _parts.Image().Tiers is { Stranger: null }
             ? config
             : null;

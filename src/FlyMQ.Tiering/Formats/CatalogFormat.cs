@@ -43,6 +43,7 @@ internal static class CatalogFormat
     public static bool HasChanged(ClusterImage written, ClusterImage image) =>
         !ReferenceEquals(written.Topics, image.Topics)
         || !ReferenceEquals(written.Tiers?.Trash, image.Tiers?.Trash)
+        || !ReferenceEquals(written.Tiers?.Inherited, image.Tiers?.Inherited)
         || !ReferenceEquals(written.Configs, image.Configs)
         || !ReferenceEquals(written.Mirrors, image.Mirrors)
         || !ReferenceEquals(written.Users, image.Users)

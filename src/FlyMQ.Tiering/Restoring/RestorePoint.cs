@@ -1,6 +1,7 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Holding;
 
 namespace FlyMQ.Tiering.Restoring;
 
@@ -11,16 +12,24 @@ internal sealed record RestorePoint(int Partition, Offset Start, Offset End, lon
 {
     private const int ReadsAtOnce = 32;
 
+    /// <summary>The records that would go at once without the hold on the restored topic's retention.</summary>
+    public long HeldRecords { get; init; }
+
     /// <summary>One for each partition of each tiered topic.</summary>
+    /// <param name="rulesOf">Gives the rules that a topic has after its restore.</param>
     /// <exception cref="ObjectStoreException">The bucket does not answer.</exception>
-    public static async Task<ILookup<string, RestorePoint>> OfAsync(Bucket bucket, IEnumerable<TopicImage> topics)
+    public static async Task<ILookup<string, RestorePoint>> OfAsync(
+        Bucket bucket,
+        IEnumerable<TopicImage> topics,
+        Func<TopicImage, HeldRules> rulesOf
+    )
     {
         List<(string Topic, RestorePoint Point)> points = [];
         var partitions = topics.SelectMany(topic => topic.Pointers.Select((_, index) => (topic, index)));
         foreach (var piece in partitions.Chunk(ReadsAtOnce))
         {
             var read = piece.Select(each =>
-                OfAsync(bucket, new(each.topic.Id, each.index), each.topic.Pointers[each.index])
+                OfAsync(bucket, new(each.topic.Id, each.index), each.topic.Pointers[each.index], rulesOf(each.topic))
             );
             points.AddRange(piece.Select(each => each.topic.Name).Zip(await Task.WhenAll(read).ConfigureAwait(false)));
         }
@@ -31,7 +40,12 @@ internal sealed record RestorePoint(int Partition, Offset Start, Offset End, lon
     /// <summary>The later offsets that the bucket has, and that are left out to keep transactions whole.</summary>
     public long LeftOut { get; init; }
 
-    private static async Task<RestorePoint> OfAsync(Bucket bucket, TopicIdPartition partition, TierPointer pointer)
+    private static async Task<RestorePoint> OfAsync(
+        Bucket bucket,
+        TopicIdPartition partition,
+        TierPointer pointer,
+        HeldRules rules
+    )
     {
         var point = new RestorePoint(partition.Partition, pointer.Start, pointer.Next, null, null);
         if (!pointer.HasRecords)
@@ -43,7 +57,8 @@ internal sealed record RestorePoint(int Partition, Offset Start, Offset End, lon
         {
             var manifest = await bucket.GetManifestAsync(partition, pointer.Manifest!).ConfigureAwait(false);
             var last = manifest.From(pointer.Start).Entries.LastOrDefault(entry => entry.MaxTimestampMs >= 0);
-            return point with { LastTimestampMs = last?.MaxTimestampMs };
+            var held = await rules.CountAsync(bucket, partition, manifest, pointer.Start).ConfigureAwait(false);
+            return point with { LastTimestampMs = last?.MaxTimestampMs, HeldRecords = held };
         }
         catch (ObjectStoreException e) when (e.Fault is ObjectFault.Missing or ObjectFault.Damaged)
         {

@@ -17,6 +17,7 @@ namespace FlyMQ.Tiering.Restoring;
 internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
 {
     private const int PartitionsAtOnce = 8;
+    private const int PartitionsOfCommand = 2000;
     private const int CopiesAtOnce = 8;
     private const int LeastRetriesOfPause = 16;
 
@@ -29,6 +30,9 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
 
     // The worker's. A partition whose source lacks objects waits the longer, the more calls have failed.
     private readonly Dictionary<TopicIdPartition, long> _notBeforeMs = [];
+
+    // The worker's too. The partitions that have their copies, each with the revision of its pointer at that time.
+    private readonly Dictionary<TopicIdPartition, long> _copied = [];
 
     private Bucket Bucket => field ??= tiers.BucketFor(TierWork.Copy);
 
@@ -99,7 +103,8 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
 
         try
         {
-            var due = Restoring(_parts.Image()).Where(partition => !_notBeforeMs.ContainsKey(partition));
+            var due = Restoring(_parts.Image())
+                .Where(partition => !_notBeforeMs.ContainsKey(partition) && !_copied.ContainsKey(partition));
             foreach (var piece in due.Chunk(PartitionsAtOnce).TakeWhile(_ => MayCopy))
             {
                 var failures = await Task.WhenAll(piece.Select(each => CopyAsync(each, withRecords: true)))
@@ -110,9 +115,15 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
                     _notBeforeMs[partition] = _parts.MonotonicMs() + Math.Min(pauseMs, _parts.Options.SweepIntervalMs);
                 }
 
-                await ForgetAsync([.. piece.Where((_, place) => failures[place] == 0)]).ConfigureAwait(false);
+                foreach (var partition in piece.Where((_, place) => failures[place] == 0))
+                {
+                    _copied[partition] = _parts.Image().PointerOrNull(partition)?.Revision ?? 0;
+                }
+
+                await ForgetAsync().ConfigureAwait(false);
             }
 
+            await ForgetAsync().ConfigureAwait(false);
             _backoff.NoteSuccess();
         }
         catch (ObjectStoreException e)
@@ -121,13 +132,20 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
         }
     }
 
-    private async Task ForgetAsync(TopicIdPartition[] copied)
+    // An earlier catalog lacks the partition, or names objects that only the source has. It is what a restore would find.
+    private async Task ForgetAsync()
     {
+        var cataloged = _parts.Image().Tiers?.Catalog?.Version;
+        TopicIdPartition[] copied =
+        [
+            .. _copied.Where(each => each.Value <= cataloged).Select(each => each.Key).Take(PartitionsOfCommand),
+        ];
         if (copied.Length == 0 || !MayCopy)
         {
             return;
         }
 
+        Array.ForEach(copied, partition => _copied.Remove(partition));
         // After a refusal or a timeout, the next round finds the copies and proposes it again.
         await _parts.ProposeAsync(new ForgetSources(_parts.NewId(), [.. copied])).ConfigureAwait(false);
         foreach (var id in copied.Select(partition => partition.TopicId).Distinct())

@@ -169,7 +169,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
             manifest,
             start,
             Partition.Log.BytesFrom(manifest.End),
-            Partition.Log.Config,
+            log.Pointer.Hold is null ? Partition.Log.Config : Partition.Log.Config with { Delete = false },
             TimeOfDay.Of(_parts.Time).EarliestMs,
             objects.RangesOf
         );

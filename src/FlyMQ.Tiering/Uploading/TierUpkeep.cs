@@ -5,6 +5,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Cleaning;
+using FlyMQ.Tiering.Holding;
 
 namespace FlyMQ.Tiering.Uploading;
 
@@ -21,6 +22,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     private readonly TierParts _parts = tiers.Parts;
     private readonly UploadSlots _slots = new(RangesInMemory, tiers.Parts.Options.RangeBytes);
     private readonly BucketCleaner _cleaner = new(tiers);
+    private readonly HoldUpkeep _holds = new(tiers);
     private readonly ConcurrentQueue<LedTier> _due = new();
     private readonly List<Task> _uploaders = [];
     private readonly Dictionary<TieredLog, Task> _restarts = [];
@@ -66,6 +68,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         if (image.Tiers?.Stranger is null)
         {
             await CommitAsync().ConfigureAwait(false);
+            await _holds.RunOnceAsync(led.Keys).ConfigureAwait(false);
         }
 
         foreach (var each in led.Values)

@@ -67,11 +67,26 @@ export default async function topicPage(page) {
 
 const actions = (topic) => [
   may(topic, 'Delete') && [
+    typeof topic.held_records === 'number' && button('Allow retention', () => confirmRetention(topic.name)),
     button('Purge', () => confirmPurge(topic.name), { symbol: 'broom' }),
     button('Delete', () => confirmDelete(topic.name, isTiered(topic)), { symbol: 'trash-can' }),
   ],
   may(topic, 'Write') && !topic.mirror && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
 ];
+
+async function confirmRetention(name) {
+  const allow = (query) => send('DELETE', path`topics/${name}/retention-hold`, { query });
+  confirmDanger({
+    title: `Let retention take records of ${name}?`,
+    text: (await allow({ dry_run: true })).summary,
+    name,
+    submit: 'Allow retention',
+    async action() {
+      toast((await allow()).summary);
+      reload();
+    },
+  });
+}
 
 async function confirmPurge(name) {
   const purge = (query) => send('POST', path`topics/${name}/purge`, { query, body: {} });

@@ -51,6 +51,8 @@ export const isTiered = (topic) => typeof topic.remote_bytes === 'number';
 export const topicMarks = (topic) => [
   topic.compacted && badge('info', 'Compacted'),
   isTiered(topic) && badge('info', 'Tiered'),
+  typeof topic.held_records === 'number' &&
+    badge(topic.held_records > 0 ? 'warn' : 'plain', `Retention held: ${count(topic.held_records)} would go`),
   topic.mirror && badge('warn', `Mirrored by ${topic.mirror}`),
   topic.internal && badge('plain', 'Internal'),
 ];
