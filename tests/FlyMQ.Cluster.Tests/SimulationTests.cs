@@ -50,7 +50,9 @@ public class SimulationTests(ITestOutputHelper output)
     {
         var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 5000), compacts: true, tiers: true);
 
-        Assert.DoesNotContain(missed, happening => seeds >= 20 && happening >= Happening.BucketCleaned);
+        Assert.DoesNotContain(missed, happening =>
+            seeds >= 20 && happening is >= Happening.BucketCleaned and <= Happening.TableRead
+        );
     }
 
     [Theory]

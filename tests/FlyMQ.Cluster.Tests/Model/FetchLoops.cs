@@ -53,14 +53,25 @@ internal sealed class FetchLoops(BrokerProcess process)
         }
     }
 
-    private static byte[] AsIfFlushed(ReadOnlySpan<byte> request)
+    private byte[] WithPlantedFault(ReadOnlySpan<byte> request)
     {
         var changed = new ArrayBufferWriter<byte>();
         changed.Write(request[..ReplicaFetchHead.Size]);
         for (var rest = request[ReplicaFetchHead.Size..]; !rest.IsEmpty; rest = rest[ReplicaPosition.Size..])
         {
             var position = ReplicaPosition.Read(rest);
-            (position with { Flushed = position.End }).Write(changed);
+            position = _cluster.Settings.Fault switch
+            {
+                PlantedFault.ReportsBeforeFlush => position with { Flushed = position.End },
+                PlantedFault.EmptyFollowerAwaitsRelease
+                    when position is { End.Value: 0, State: FollowerState.Fetching }
+                        && _cluster.Ledgers[position.Id.Partition].RestoredEnd.Value > 0 => position with
+                {
+                    State = FollowerState.Broken,
+                },
+                _ => position,
+            };
+            position.Write(changed);
         }
 
         return changed.WrittenSpan.ToArray();
@@ -100,7 +111,7 @@ internal sealed class FetchLoops(BrokerProcess process)
                 _world.NowMs,
                 _cluster.Settings.StepsAside ? attempts.SilenceMs : AnswerTimeoutMs
             );
-            var request = ReportsBeforeFlush ? AsIfFlushed(writer.WrittenSpan) : writer.WrittenSpan.ToArray();
+            var request = WithPlantedFault(writer.WrittenSpan);
             byte[]? answer = null;
             connection.Ask(() => connection.Server.Fetches.Serve(connection, request, bytes => answer = bytes));
             yield return Wait.Until(() => answer is not null || connection.IsReset, silenceMs);

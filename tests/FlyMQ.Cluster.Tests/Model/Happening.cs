@@ -92,4 +92,9 @@ internal enum Happening
     CleanedWithoutUploads,
     CleanedRead,
     TableRead,
+
+    // These need a restore.
+    TopicRestored,
+    ClusterRestored,
+    RestoredBehindLedger,
 }

@@ -74,7 +74,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
         if (Store.Failure is null)
         {
-            ChangeFiles(index, () => Store.DiscardAsync([SimulatedCluster.IdOf(index)]).Done());
+            ChangeFiles(index, () => Store.DiscardAsync([process.Cluster.OwnIdOf(index)]).Done());
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
     private void Apply()
     {
         var (image, before) = (process.Image, _topic);
-        (Version, _topic) = (image.Version, image.TopicOrNull(SimulatedCluster.TopicId));
+        (Version, _topic) = (image.Version, image.TopicOrNull(process.Cluster.OwnTopicId));
         if (_topic is null)
         {
             // A deleted topic's logs stay open for the checks, and upload nothing more.
@@ -127,7 +127,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
 
         foreach (var index in Enumerable.Range(0, Open.Length).Where(index => !_underWay.Contains(index)))
         {
-            var id = SimulatedCluster.IdOf(index);
+            var id = process.Cluster.OwnIdOf(index);
             var state = _topic.Partitions[index];
             if (!state.Replicas.Contains(process.Machine))
             {

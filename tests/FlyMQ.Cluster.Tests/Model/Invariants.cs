@@ -85,10 +85,7 @@ internal sealed class Invariants(SimulatedCluster cluster)
 
     public void OnCommitted(ClusterImage before, MetadataCommand command, CommandResult result)
     {
-        var (was, now) = (
-            before.TopicOrNull(SimulatedCluster.TopicId),
-            cluster.Quorum.Image.TopicOrNull(SimulatedCluster.TopicId)
-        );
+        var (was, now) = (before.TopicOrNull(cluster.OwnTopicId), cluster.Quorum.Image.TopicOrNull(cluster.OwnTopicId));
         CheckSender(before, command, hasChanged: !ReferenceEquals(was, now));
         if (result.Items.Any(item => item.Error == ErrorCode.IneligibleReplica))
         {
@@ -230,13 +227,13 @@ internal sealed class Invariants(SimulatedCluster cluster)
             !cluster.Settings.ChecksElectable
             || !process.IsReady
             || process.Node.Process != process
-            || end == Offset.Zero
+            || end == ledger.RestoredEnd
         )
         {
             return;
         }
 
-        if (cluster.Quorum.Image.PartitionOrNull(SimulatedCluster.IdOf(ledger.Partition))?.IsComplete(node) != true)
+        if (cluster.Quorum.Image.PartitionOrNull(cluster.OwnIdOf(ledger.Partition))?.IsComplete(node) != true)
         {
             return;
         }

@@ -43,6 +43,22 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
     /// <summary>The time of the last answer to acks=all.</summary>
     public long AcknowledgedAtMs { get; private set; }
 
+    /// <summary>The end at a restore. Only the bucket has the records below it, so an empty replica may lead until more come.</summary>
+    public Offset RestoredEnd { get; set; }
+
+    /// <summary>The history of a partition that is restored up to an offset. It has no keys.</summary>
+    public Ledger CopyUpTo(Offset end)
+    {
+        var copy = new Ledger(world, partition) { MayStartAt = Offset.Min(MayStartAt, end) };
+        copy._records.AddRange(_records[..(int)end.Value]);
+        foreach (var (key, batch) in _made.Where(each => each.Value.CommittedAt < end))
+        {
+            copy._made.Add(key, batch);
+        }
+
+        return copy;
+    }
+
     public Batch BatchAt(Offset offset) => _records[(int)offset.Value];
 
     public LeaderEpoch EpochAt(Offset offset) => BatchAt(offset).LeaderEpoch;

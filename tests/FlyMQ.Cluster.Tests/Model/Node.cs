@@ -59,7 +59,7 @@ internal sealed class Node(SimulatedCluster cluster, int id)
 
     public void Start()
     {
-        if (Process is not { IsAlive: true })
+        if (Process is not { IsAlive: true } && !cluster.IsLost)
         {
             StartProcess();
         }

@@ -46,4 +46,7 @@ public enum PlantedFault
 
     /// <summary>The replicas of a tiered topic go on removing tombstones from their own logs.</summary>
     CleansTieredLog,
+
+    /// <summary>A leader lets an empty follower begin at its start only once nobody can elect it, as if it had a log to lose.</summary>
+    EmptyFollowerAwaitsRelease,
 }

@@ -71,7 +71,7 @@ internal sealed class Producer : Actor
     private void LookUpLeader()
     {
         var process = World.Any(_cluster.Nodes).Process;
-        var told = process.Serves ? process.Image.PartitionOrNull(SimulatedCluster.IdOf(_ledger.Partition)) : null;
+        var told = process.Serves ? process.Image.PartitionOrNull(_cluster.OwnIdOf(_ledger.Partition)) : null;
         if (told is not null && (_known is null || told.LeaderEpoch > _known.LeaderEpoch))
         {
             _known = told;

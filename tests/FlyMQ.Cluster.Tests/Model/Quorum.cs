@@ -86,7 +86,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
         // What is on its way has no quorum to arrive at.
         Depose();
         _world.Run(ProposalTimeoutMs);
-        (Image, Topic, HasGoneBack) = (earlier, earlier.TopicOrNull(SimulatedCluster.TopicId), true);
+        (Image, Topic, HasGoneBack) = (earlier, earlier.TopicOrNull(cluster.OwnTopicId), true);
         cluster.Invariants.ForgetLeaders();
     }
 
@@ -126,7 +126,7 @@ internal sealed class Quorum(SimulatedCluster cluster)
         var judged = isUnfenced ? before with { Tiers = before.Tiers! with { Fence = 0 } } : before;
         (Image, var result) = MetadataStateMachine.Apply(judged, CommandCodec.Decode(bytes));
         Image = isUnfenced ? Image with { Tiers = before.Tiers } : Image;
-        Topic = Image.TopicOrNull(SimulatedCluster.TopicId) ?? Topic;
+        Topic = Image.TopicOrNull(cluster.OwnTopicId) ?? Topic;
         if (Image.Version != before.Version)
         {
             _world.Tell($"Version {Image.Version}: {Describe.Command(command)} {Describe.Topic(Topic)}");

@@ -62,7 +62,17 @@ internal sealed class RandomRun
         _configured = World.Any(ConfigResource.Topic(SimulatedCluster.TopicName), ConfigResource.AllBrokers);
     }
 
+    private RandomRun(SimulatedCluster cluster)
+    {
+        World = cluster.World;
+        _cluster = cluster;
+        _configured = ConfigResource.Topic(SimulatedCluster.TopicName);
+    }
+
     public World World { get; }
+
+    /// <summary>The cluster is lost after its faults, and another restores its tiered topic.</summary>
+    public bool Restores { get; init; }
 
     // An unverified replica may be the harmed one.
     private bool IsHarmed =>
@@ -119,6 +129,12 @@ internal sealed class RandomRun
         );
         World.Run(FaultyMs);
         _hasEnded = true;
+        if (Restores)
+        {
+            new RestoredRun(_cluster).Go(tiered!, static heir => new RandomRun(heir).Disturb());
+            return;
+        }
+
         _cluster.Recover();
         if (tiered is not null)
         {
@@ -130,6 +146,15 @@ internal sealed class RandomRun
         {
             FailAlone();
         }
+    }
+
+    private void Disturb()
+    {
+        (World.SlowShare, World.LostShare) = (World.Any(0, 0.003), World.Any(0, 0.002));
+        _cluster.DownMs = () => World.Random.Next(World.Any(50, 800, 3000));
+        Repeat(World.Any(150, 1200), Strike);
+        World.Run(World.Any(500, 3000));
+        _hasEnded = true;
     }
 
     private void Mirror()

@@ -21,15 +21,14 @@ internal sealed class SimulatedCluster
 
     private const int RecoveryMs = 90_000;
 
-    public SimulatedCluster(World world, ClusterSettings settings)
+    /// <param name="heritage">With one, the topic is restored instead of created.</param>
+    public SimulatedCluster(World world, ClusterSettings settings, Heritage? heritage = null)
     {
         (World, Settings, Network) = (world, settings, new Network(world));
         (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
         Tiers = settings.Tiering is null ? null : new TierChecks(this);
-        Ledgers =
-        [
-            .. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys)),
-        ];
+        Ledgers = heritage?.Ledgers
+            ?? [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys))];
         Source = settings.Mirrors ? new SimulatedSource(world, settings) : null;
         foreach (var ledger in settings.Mirrors ? Ledgers : [])
         {
@@ -37,6 +36,7 @@ internal sealed class SimulatedCluster
         }
 
         Nodes = [.. Enumerable.Range(1, settings.Nodes).Select(id => new Node(this, id))];
+        heritage?.Prepare(this);
         Quorum.Commit(new FinalizeMetadataVersion(world.NewId(), MetadataVersions.Latest));
         Array.ForEach(Nodes, node => node.Start());
         Quorum.Tick();
@@ -44,6 +44,12 @@ internal sealed class SimulatedCluster
             world.RunUntil(() => Processes.TrueForAll(p => p.Serves), RecoveryMs),
             "The cluster does not form."
         );
+        if (heritage is not null)
+        {
+            heritage.Restore(this);
+            return;
+        }
+
         var replicas = Ledgers.Select(l =>
             Enumerable.Range(l.Partition, 3).Select(i => 1 + (i % 3)).ToImmutableArray()
         );
@@ -76,6 +82,12 @@ internal sealed class SimulatedCluster
     public Quorum Quorum { get; }
 
     public Invariants Invariants { get; }
+
+    /// <summary><see cref="TopicId"/>, unless a restore has given the topic another.</summary>
+    public Guid OwnTopicId { get; set; } = TopicId;
+
+    /// <summary>No node starts any more.</summary>
+    public bool IsLost { get; set; }
 
     /// <summary>Null without a bucket.</summary>
     public TierChecks? Tiers { get; }
@@ -118,7 +130,7 @@ internal sealed class SimulatedCluster
         && Processes.TrueForAll(p =>
             Array.TrueForAll(Ledgers, l =>
                 !Hosts(p, l)
-                    ? p.Logs.Store.Find(IdOf(l.Partition)) is null
+                    ? p.Logs.Store.Find(OwnIdOf(l.Partition)) is null
                     : p.Local.Open[l.Partition] is { Log.FenceReason: null, View: var view }
                         && view.HighWatermark == view.EndOffset
                         && view.EndOffset == LeaderOf(l).Process.Local.Open[l.Partition]?.View.EndOffset
@@ -126,6 +138,8 @@ internal sealed class SimulatedCluster
         );
 
     public static TopicIdPartition IdOf(int partition) => new(TopicId, partition);
+
+    public TopicIdPartition OwnIdOf(int partition) => new(OwnTopicId, partition);
 
     public Node LeaderOf(Ledger ledger) => Nodes[Quorum.Topic!.Partitions[ledger.Partition].Leader - 1];
 

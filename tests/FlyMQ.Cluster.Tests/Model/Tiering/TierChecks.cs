@@ -61,7 +61,7 @@ internal sealed class TierChecks
             image.Tiers?.Stranger is not { } stranger || IsForeign(stranger),
             "The cluster takes its own catalog for a stranger's."
         );
-        if (before.Tiers?.Trash.Find(SimulatedCluster.TopicId) is { } entry && image.Tiers!.Trash.Count == 0)
+        if (before.Tiers?.Trash.Find(_cluster.OwnTopicId) is { } entry && image.Tiers!.Trash.Count == 0)
         {
             _cluster.World.Count(Happening.TrashExpired);
             Assert.True(
@@ -70,9 +70,9 @@ internal sealed class TierChecks
             );
         }
 
-        if (command is RestoreTopic && result.IsOk)
+        if (command is RestoreTopic { Foreign: null } && result.IsOk)
         {
-            var (from, to) = (KafkaUuid.ToText(SimulatedCluster.TopicId), KafkaUuid.ToText(result.Items[0].TopicId));
+            var (from, to) = (KafkaUuid.ToText(_cluster.OwnTopicId), KafkaUuid.ToText(result.Items[0].TopicId));
             Copies = _cluster
                 .Ledgers.Where(ledger => PointerOf(ledger)!.HasRecords)
                 .SelectMany(ledger => Walk(ledger, PointerOf(ledger)!, "a restore"))
@@ -82,7 +82,7 @@ internal sealed class TierChecks
                 );
         }
 
-        if (command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash))
+        if (command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash or ForgetSources))
         {
             return;
         }
@@ -119,7 +119,7 @@ internal sealed class TierChecks
     /// <summary>A local file goes only after a catalog in the bucket has its records.</summary>
     public void CheckCataloged(Ledger ledger, Offset localStart)
     {
-        var saved = _catalog?.Image.TopicOrNull(SimulatedCluster.TopicId)?.PointerOrNull(ledger.Partition)?.End;
+        var saved = _catalog?.Image.TopicOrNull(_cluster.OwnTopicId)?.PointerOrNull(ledger.Partition)?.End;
         if (!(localStart <= saved))
         {
             ledger.Fail($"Unsaved: a replica starts at {localStart}, and the newest catalog ends at [{saved}].");
@@ -172,14 +172,14 @@ internal sealed class TierChecks
     private HashSet<string> NeededBy(ClusterImage image, string who) =>
         [
             .. (
-                image.TopicOrNull(SimulatedCluster.TopicId) ?? image.Tiers?.Trash.Find(SimulatedCluster.TopicId)?.Topic
+                image.TopicOrNull(_cluster.OwnTopicId) ?? image.Tiers?.Trash.Find(_cluster.OwnTopicId)?.Topic
             )?.Pointers.SelectMany((pointer, index) => Walk(_cluster.Ledgers[index], pointer, who))
                 ?? [],
         ];
 
     private List<string> Walk(Ledger ledger, TierPointer pointer, string who, List<StoredRange>? found = null)
     {
-        if (pointer.Manifest is not { } link)
+        if (pointer.Manifest is not { } link || pointer is { HasRecords: false, HasInheritedManifest: true })
         {
             return [];
         }
@@ -217,8 +217,12 @@ internal sealed class TierChecks
 
         byte[] Find(Offset offset, ObjectId id, ObjectKind kind)
         {
-            needed.Add(Keys.Of(SimulatedCluster.IdOf(ledger.Partition), offset, id, kind));
-            Assert.True(Bucket.Objects.TryGetValue(needed[^1], out var bytes), $"Missing: {who} needs {needed[^1]}.");
+            needed.Add(Keys.Of(_cluster.OwnIdOf(ledger.Partition), offset, id, kind));
+            var key =
+                pointer.Sources.IsEmpty || Bucket.Objects.ContainsKey(needed[^1])
+                    ? needed[^1]
+                    : Heritage.Keys.Of(SimulatedCluster.IdOf(ledger.Partition), offset, id, kind);
+            Assert.True(Bucket.Objects.TryGetValue(key, out var bytes), $"Missing: {who} needs {needed[^1]}.");
             return bytes;
         }
 
