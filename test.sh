@@ -100,6 +100,11 @@ install_conda() {
     return
   done
 }
+install_azurite() {
+  cmp -s tests/azurite/package-lock.json tests/azurite/node_modules/installed.json && return
+  (cd tests/azurite && npm ci --ignore-scripts --no-audit --no-fund --loglevel error > /dev/null && cp package-lock.json node_modules/installed.json) \
+    || not_installed "Azurite from npm"
+}
 runs_project() { [[ " ${projects[*]} " == *" $1 "* ]]; }
 runs_part() { [[ $mode == long && ${wanted:-$1} == "$1" ]]; }
 runs_part packages && needs+=(lintian:lintian)
@@ -107,12 +112,13 @@ runs_part console && needs+=(/usr/sbin/nginx:nginx)
 # The faults of a cluster in namespaces.
 fault_needs=(ip:iproute2 /sbin/mkfs.ext4:e2fsprogs "/usr/lib/$(uname -m)-linux-gnu/faketime:libfaketime")
 [ "$mode" = default ] || needs+=("${fault_needs[@]}")
-export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin:$PWD/artifacts/helm/bin:$PWD/artifacts/kubernetes/bin"
+export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin:$PWD/artifacts/helm/bin:$PWD/artifacts/kubernetes/bin:$PWD/tests/azurite/node_modules/.bin"
 # No test lets AWS' SDK look for the credentials of the machine.
 export AWS_EC2_METADATA_DISABLED=true
 install() {
   [[ $mode != fast && $mode != times ]] || return 0
   if runs_project FlyMQ.Server.Tests || runs_project FlyMQ.Verification; then install_conda stores 'minio garage' minio-server garage; fi
+  if runs_part tiering; then install_azurite; fi
   if runs_project FlyMQ.Server.Tests; then install_conda helm helm kubernetes-helm; fi
   if runs_part kubernetes; then
     install_conda kubernetes 'kubectl etcd kube-apiserver kube-controller-manager' kubernetes-client kubernetes-server etcd

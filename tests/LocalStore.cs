@@ -1,14 +1,17 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
 
 namespace FlyMQ.Tests;
 
-/// <summary>One empty bucket: a folder, or in a real MinIO or Garage on loopback, with a static key.</summary>
+/// <summary>One empty bucket: a folder, or in a real MinIO, Garage or Azurite on loopback, with a static key.</summary>
 internal sealed class LocalStore : IAsyncDisposable
 {
     public const string Bucket = "records",
+        Account = "flymq",
         KeyId = "GK0123456789abcdef01234567",
         Secret = "5ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2";
 
@@ -24,10 +27,28 @@ internal sealed class LocalStore : IAsyncDisposable
     public string? CertificateFile { get; private set; }
 
     /// <summary>The address of the folder that has the clusters, as a restore takes it.</summary>
-    public string Url => Kind == "folder" ? $"file://{BucketFolder}" : $"s3://{Bucket}/flymq";
+    public string Url =>
+        Kind switch
+        {
+            "folder" => $"file://{BucketFolder}",
+            "azurite" => $"azure://{Bucket}/flymq",
+            _ => $"s3://{Bucket}/flymq",
+        };
 
     /// <summary>The keys of a broker that uses the bucket.</summary>
-    public Dictionary<string, string> Settings => Kind == "folder" ? new() { ["tiering.url"] = Url } : SettingsOfS3;
+    public Dictionary<string, string> Settings =>
+        Kind switch
+        {
+            "folder" => new() { ["tiering.url"] = Url },
+            "azurite" => new()
+            {
+                ["tiering.url"] = Url,
+                ["tiering.azure.endpoint"] = $"{Endpoint}{Account}",
+                ["tiering.azure.account"] = Account,
+                ["tiering.azure.account_key"] = Secret,
+            },
+            _ => SettingsOfS3,
+        };
 
     // Earlier releases know these too.
     private Dictionary<string, string> SettingsOfS3 =>
@@ -51,7 +72,7 @@ internal sealed class LocalStore : IAsyncDisposable
 
     private string Folder => _certificates.Folder;
 
-    /// <param name="kind">folder, minio, minio-tls or garage.</param>
+    /// <param name="kind">folder, azurite, garage, minio, minio-tls or minio-locked.</param>
     /// <param name="host">Another address is for MinIO without TLS, in a network namespace of the test's.</param>
     public static async Task<LocalStore> StartAsync(string kind, string host = "127.0.0.1")
     {
@@ -64,15 +85,24 @@ internal sealed class LocalStore : IAsyncDisposable
         }
 
         var name = kind.Split('-')[0];
-        var program = Programs.Find(name);
+        var program = Programs.Find(name == "azurite" ? "azurite-blob" : name);
         Installed.Require(
             program is not null,
-            $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there."
+            name == "azurite"
+                ? "Azurite is not installed. ./test.sh long tiering gets it from npm."
+                : $"{name} is not installed. ./test.sh gets it from conda-forge, if micromamba is there."
         );
         var store = new LocalStore { Kind = kind, Host = host };
         try
         {
-            await (name == "garage" ? store.StartGarageAsync(program) : store.StartMinioAsync(program, kind != name));
+            await (
+                name switch
+                {
+                    "azurite" => store.StartAzuriteAsync(program),
+                    "garage" => store.StartGarageAsync(program),
+                    _ => store.StartMinioAsync(program, hasTls: kind == "minio-tls"),
+                }
+            );
             return store;
         }
         catch
@@ -92,7 +122,16 @@ internal sealed class LocalStore : IAsyncDisposable
 
         if (_server is not null)
         {
-            _server.Kill();
+            if (Kind == "azurite")
+            {
+                // It saves the names of its objects only now and then, and when it is asked to end.
+                await ProgramRun.OfAsync("sh", ["-c", $"kill {_server.Id}"]);
+            }
+            else
+            {
+                _server.Kill();
+            }
+
             await _server.WaitForExitAsync();
             _server.Dispose();
             _server = null;
@@ -146,6 +185,30 @@ internal sealed class LocalStore : IAsyncDisposable
             ),
             .. $"-H x-amz-content-sha256:UNSIGNED-PAYLOAD {Endpoint}{Bucket} --cacert".Split(' '),
             _certificates.AuthorityFile,
+            .. Kind == "minio-locked" ? (string[])["-H", "x-amz-bucket-object-lock-enabled:true"] : [],
+        ];
+        var curl = Programs.Require("curl");
+        await RetryAsync(async () => (await ProgramRun.OfAsync(curl, creation)).Succeeded());
+    }
+
+    private async Task StartAzuriteAsync(string program)
+    {
+        Start(
+            program,
+            ["--disableTelemetry", "--silent", "--blobHost", Host, "--blobPort", $"{_port}", "--location", Folder],
+            new() { ["AZURITE_ACCOUNTS"] = $"{Account}:{Secret}" }
+        );
+        // Azure's "Shared Key": the verb, eleven headers that are empty here, its own headers, and the resource.
+        string[] headers = [$"x-ms-date:{DateTimeOffset.UtcNow:r}", "x-ms-version:2026-02-06"];
+        var signed =
+            $"PUT{new string('\n', 12)}{string.Join('\n', headers)}\n/{Account}/{Account}/{Bucket}\nrestype:container";
+        var signature = HMACSHA256.HashData(Convert.FromBase64String(Secret), Encoding.UTF8.GetBytes(signed));
+        string[] creation =
+        [
+            .. $"-sS --fail-with-body --noproxy * -X PUT {Endpoint}{Account}/{Bucket}?restype=container".Split(' '),
+            .. headers
+                .Append($"Authorization:SharedKey {Account}:{Convert.ToBase64String(signature)}")
+                .SelectMany(header => new[] { "-H", header }),
         ];
         var curl = Programs.Require("curl");
         await RetryAsync(async () => (await ProgramRun.OfAsync(curl, creation)).Succeeded());

@@ -1,11 +1,10 @@
-using System.Net;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.RuntimeDependencies;
 using Amazon.S3;
 using Amazon.SecurityToken;
+using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Tiering.S3;
 
@@ -21,7 +20,7 @@ internal static class S3Clients
     {
         var config = new AmazonS3Config
         {
-            // Several stores refuse the checksums that the SDK adds by default.
+            // Several stores refuse the checksums that the SDK adds by default. S3Uploads adds its own.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             // Callers retry. This one is for a connection that the store has closed while it was idle.
@@ -29,7 +28,7 @@ internal static class S3Clients
             RetryMode = RequestRetryMode.Standard,
             IgnoreConfiguredEndpointUrls = true,
             // With the default, a range is sent in many small writes.
-            BufferSize = 64 << 10,
+            BufferSize = BulkWrites.PieceBytes,
             HttpClientFactory = new Connections(bucket.Endpoint, bucket.CertificateFile),
         };
         if (bucket.Endpoint is { } endpoint)
@@ -67,51 +66,12 @@ internal static class S3Clients
 
     private sealed class Connections(Uri? endpoint, string? certificateFile) : HttpClientFactory
     {
-        /// <summary>A store's addresses change, and a new connection looks them up again.</summary>
-        private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(2);
-
-        private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-
-        private readonly X509ChainPolicy? _trust = TrustOf(certificateFile);
+        private readonly StoreConnections _connections = new(endpoint, certificateFile);
 
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-            new(
-                new WholeAnswers(
-                    new SocketsHttpHandler
-                    {
-                        AllowAutoRedirect = false,
-                        AutomaticDecompression = DecompressionMethods.None,
-                        ConnectTimeout = ConnectTimeout,
-                        PooledConnectionLifetime = Lifetime,
-                        UseProxy = endpoint?.IsLoopback != true,
-                        SslOptions = { CertificateChainPolicy = _trust },
-                    }
-                )
-            )
-            {
-                Timeout = Timeout.InfiniteTimeSpan,
-            };
+            _connections.NewClient(carriesObjects: clientConfig is AmazonS3Config);
 
         // The SDK then keeps one for the life of its client.
         public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => true;
-
-        private static X509ChainPolicy? TrustOf(string? file)
-        {
-            if (file is null)
-            {
-                return null;
-            }
-
-            var trust = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            };
-            trust.CustomTrustStore.ImportFromPem(File.ReadAllText(file));
-            return trust.CustomTrustStore.Count > 0
-                ? trust
-                : throw new CryptographicException($"{file} has no certificate in PEM.");
-        }
     }
 }

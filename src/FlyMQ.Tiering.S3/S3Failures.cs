@@ -1,28 +1,22 @@
 using System.Net;
-using System.Security.Authentication;
-using System.Security.Cryptography;
 using Amazon.Runtime;
+using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Tiering.S3;
 
 /// <summary>Tells the failures of the SDK apart. Pure.</summary>
 internal static class S3Failures
 {
-    public static string Explain(StoreCause cause, Exception error) => $"{Explain(cause)} ({DetailOf(error)})";
+    public static string Explain(StoreCause cause, Exception error) =>
+        $"{StoreConnections.Explain(cause, "S3")} ({DetailOf(error)})";
 
     public static StoreCause CauseOf(Exception error) =>
         error switch
         {
             AmazonServiceException { StatusCode: > 0 } answer => CauseOf(answer),
-            // Only the innermost text tells the two apart.
-            AuthenticationException when !error.GetBaseException().Message.Contains("cert", StringComparison.Ordinal) =>
-                StoreCause.Handshake,
-            AuthenticationException or CryptographicException => StoreCause.Certificate,
             // The SDK has found no credentials, or their source has refused.
             AmazonClientException => StoreCause.Key,
-            InvalidDataException => StoreCause.Store,
-            { InnerException: { } inner } => CauseOf(inner),
-            _ => StoreCause.Address,
+            _ => StoreConnections.CauseOrNull(error) ?? CauseOf(error.InnerException!),
         };
 
     // The codes are those of S3's "Error responses", which the other stores follow.
@@ -41,22 +35,6 @@ internal static class S3Failures
             // A web server or a proxy says so too. That must not pass for a missing object.
             (_, HttpStatusCode.NotFound) => StoreCause.Address,
             _ => StoreCause.Store,
-        };
-
-    private static string Explain(StoreCause cause) =>
-        cause switch
-        {
-            StoreCause.Address => "no S3 store answers at this address",
-            StoreCause.Handshake => "the TLS handshake has failed; a store without TLS needs http://",
-            StoreCause.Certificate => "the store's certificate is not trusted",
-            StoreCause.Region => "the bucket is in another region",
-            StoreCause.Bucket => "there is no such bucket",
-            StoreCause.Key => "the store does not accept the credentials",
-            StoreCause.Secret => "the store does not accept the key's secret",
-            StoreCause.Right => "the credentials lack the right",
-            StoreCause.Clock => "the clocks of this machine and of the store differ",
-            StoreCause.MissingObject => "there is no such object",
-            _ => "the store has failed",
         };
 
     private static string DetailOf(Exception error) =>

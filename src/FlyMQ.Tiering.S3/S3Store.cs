@@ -1,6 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
+using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Tiering.S3;
 
@@ -24,12 +25,7 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
             key,
             content.Length,
             async (client, ending) =>
-            {
-                var answer = await _uploads.PutAsync(client, key, content, ending).ConfigureAwait(false);
-                // A bucket whose versioning is suspended answers with this word.
-                KeepsVersions = answer.VersionId is not (null or "" or "null");
-                return RequireS3(answer, r => r.ETag);
-            },
+                RequireS3(await _uploads.PutAsync(client, key, content, ending).ConfigureAwait(false), r => r.ETag),
             cancellation
         );
 
@@ -99,7 +95,7 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
     {
         try
         {
-            await CallAsync(
+            var answer = await CallAsync(
                     "Deleting",
                     key,
                     bytes: 0,
@@ -107,6 +103,8 @@ internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObject
                     cancellation
                 )
                 .ConfigureAwait(false);
+            // Garage gives each write a version, and keeps none. Suspended versioning answers with the id "null".
+            KeepsVersions = answer is { DeleteMarker: "true", VersionId: not (null or "" or "null") };
         }
         catch (ObjectStoreException error) when (error.Fault == ObjectFault.Missing)
         {

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Net;
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Tiering.S3;
 
@@ -50,8 +50,7 @@ internal sealed class S3Uploads(BucketOptions bucket)
 
         async Task<PutObjectResponse> SendAsync(Action<PutObjectRequest> addChecksum)
         {
-            var bytes = MemoryMarshal.TryGetArray(content, out var array) ? array : content.ToArray();
-            using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
+            using var stream = StoreConnections.StreamOf(content);
             var request = new PutObjectRequest
             {
                 BucketName = bucket.Name,

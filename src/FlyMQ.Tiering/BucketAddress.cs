@@ -5,9 +5,10 @@ internal enum StoreKind
 {
     S3,
     Folder,
+    Azure,
 }
 
-/// <summary>A place in a bucket as operators write it: <c>s3://BUCKET/PREFIX</c> or <c>file:///FOLDER</c>.</summary>
+/// <summary>A place in a bucket as operators write it: <c>s3://BUCKET/PREFIX</c>, <c>azure://CONTAINER/PREFIX</c> or <c>file:///FOLDER</c>.</summary>
 /// <param name="Name">The bucket's name, or the absolute path of a folder.</param>
 /// <param name="Prefix">The folder of all keys, without slashes around it. Empty for the whole bucket, and for a folder.</param>
 internal sealed record BucketAddress(StoreKind Kind, string Name, string Prefix)
@@ -17,7 +18,7 @@ internal sealed record BucketAddress(StoreKind Kind, string Name, string Prefix)
     private const int MaxLength = 1024;
     private const string Separator = "://";
 
-    private static readonly string[] Schemes = ["s3", "file"];
+    private static readonly string[] Schemes = ["s3", "file", "azure"];
 
     /// <summary>What a source in this bucket looks like, for messages.</summary>
     public string SourceForm => Of(Kind == StoreKind.Folder ? "CLUSTER_ID" : "PREFIX/CLUSTER_ID");

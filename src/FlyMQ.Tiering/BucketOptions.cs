@@ -13,7 +13,7 @@ internal sealed record BucketOptions
 
     public BucketAddress Address => new(Kind, Name ?? "", Prefix);
 
-    /// <summary>Null for AWS.</summary>
+    /// <summary>Null for the address of AWS or Azure.</summary>
     public Uri? Endpoint { get; init; }
 
     public string? Region { get; init; }
@@ -26,6 +26,14 @@ internal sealed record BucketOptions
     public string? SecretAccessKey { get; init; }
 
     public bool UsesPlatformCredentials { get; init; }
+
+    /// <summary>The storage account at Azure.</summary>
+    public string? Account { get; init; }
+
+    public string? AccountKey { get; init; }
+
+    /// <summary>A shared access signature, instead of <see cref="AccountKey"/>.</summary>
+    public string? SasToken { get; init; }
 
     /// <summary>The authorities of <see cref="Endpoint"/>, in PEM. Null for those that the machine trusts.</summary>
     public string? CertificateFile { get; init; }

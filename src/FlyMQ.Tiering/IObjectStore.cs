@@ -10,7 +10,7 @@ namespace FlyMQ.Tiering;
 /// </remarks>
 internal interface IObjectStore : IDisposable
 {
-    /// <summary>Whether the store has answered a write with the id of a version. It then keeps what is deleted.</summary>
+    /// <summary>Whether the store keeps what is deleted. That is known after a write and a deletion.</summary>
     bool KeepsVersions => false;
 
     /// <summary>

@@ -16,14 +16,21 @@ tlsSecret: ""
 
 # The bucket of tiered storage. Further keys go into config.tiering.
 tiering:
+  # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file:///FOLDER.
+  url: ""
+  # Instead of url: short for s3://BUCKET/flymq.
   bucket: ""
   # The region for AWS, or the endpoint of another store.
   region: ""
   endpoint: ""
-  # A Secret with the keys access-key-id and secret-access-key.
+  # The storage account at Azure.
+  account: ""
+  # A Secret with the keys access-key-id and secret-access-key. For Azure it has account-key or sas-token.
   existingSecret: ""
-  # True takes the role of the pod or its machine instead.
+  # True takes the role of the pod or its machine instead, at AWS.
   platformCredentials: false
+  # For a folder: a claim that all pods can write to, with the file flymq-bucket in it. It is mounted at the folder.
+  existingClaim: ""
 
 # With annotations, such as eks.amazonaws.com/role-arn, the nodes get a ServiceAccount of their own.
 serviceAccount:

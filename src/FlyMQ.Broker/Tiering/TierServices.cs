@@ -2,6 +2,7 @@ using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
+using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -89,8 +90,18 @@ internal sealed class TierServices : IAsyncDisposable
     }
 
     // A range takes long enough to read for a thread of its own, and so it takes none from the clients' reads.
+    // The threads that clients wait for interrupt it.
     private static Task OnOwnThreadAsync(Action work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () =>
+            {
+                SchedulerHints.RunLast();
+                work();
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     private Task WriteCatalogAsync(CatalogWriter catalogs) =>
         _metadata.LeaderId == Tiers.Parts.NodeId ? catalogs.RunOnceAsync() : Task.CompletedTask;

@@ -27,7 +27,7 @@ internal static class BucketKeys
 
     public static readonly OptionKey<string?> Endpoint = Section.Key(
         "endpoint",
-        new EndpointType(),
+        new EndpointType(mayNameAccount: false),
         null,
         "The address of a store other than AWS."
     );
@@ -77,19 +77,21 @@ internal static class BucketKeys
     );
 
     public static BucketOptions Read(OptionValues values) =>
-        new()
-        {
-            Kind = values.Get(TieringKeys.Url)?.Kind ?? StoreKind.S3,
-            Name = values.Get(TieringKeys.Url)?.Name ?? values.Get(Bucket),
-            Prefix = values.Get(TieringKeys.Url)?.Prefix ?? values.Get(Prefix).Trim('/'),
-            Endpoint = values.Get(Endpoint) is { } endpoint ? new Uri(endpoint) : null,
-            Region = values.Get(Region),
-            UsesPathStyle = values.Get(PathStyle),
-            AccessKeyId = values.Get(AccessKeyId),
-            SecretAccessKey = values.Get(SecretAccessKey),
-            UsesPlatformCredentials = values.Get(PlatformCredentials),
-            CertificateFile = values.Get(CertificateFile),
-        };
+        values.Get(TieringKeys.Url) is { Kind: StoreKind.Azure } container
+            ? AzureKeys.Read(values, container)
+            : new()
+            {
+                Kind = values.Get(TieringKeys.Url)?.Kind ?? StoreKind.S3,
+                Name = values.Get(TieringKeys.Url)?.Name ?? values.Get(Bucket),
+                Prefix = values.Get(TieringKeys.Url)?.Prefix ?? values.Get(Prefix).Trim('/'),
+                Endpoint = values.Get(Endpoint) is { } endpoint ? new Uri(endpoint) : null,
+                Region = values.Get(Region),
+                UsesPathStyle = values.Get(PathStyle),
+                AccessKeyId = values.Get(AccessKeyId),
+                SecretAccessKey = values.Get(SecretAccessKey),
+                UsesPlatformCredentials = values.Get(PlatformCredentials),
+                CertificateFile = values.Get(CertificateFile),
+            };
 
     /// <summary>What a named bucket lacks; null if nothing.</summary>
     public static string? ProblemOf(OptionValues values) =>
@@ -99,6 +101,7 @@ internal static class BucketKeys
                     && (values.Get(Bucket) is not null || values.Get(Prefix) != Prefix.Default) =>
                 $"names the bucket and its folder; accepted: without {Bucket.Name} and {Prefix.Name}",
             { Name: null } or { Kind: StoreKind.Folder } => null,
+            { Kind: StoreKind.Azure } container => AzureKeys.ProblemOf(container),
             { Endpoint: null, Region: null } =>
                 $"needs its place; accepted: with {Region.Name} for AWS, or with {Endpoint.Name}",
             { UsesPlatformCredentials: true, AccessKeyId: null, SecretAccessKey: null }
@@ -116,27 +119,4 @@ internal static class BucketKeys
     private static bool IsPrefix(string text) =>
         text.Length <= BucketAddress.MaxPrefixLength
         && (text.Trim('/').Length == 0 || text.Trim('/').Split('/').All(BucketAddress.IsName));
-
-    private sealed class EndpointType : OptionType<string?>
-    {
-        public override OptionForm Form => OptionForm.Text;
-
-        public override string Accepted =>
-            "https://HOST[:PORT] or http://HOST[:PORT], without a login and without the bucket";
-
-        public override bool TryRead(string text, out string? value)
-        {
-            value = text.Length == 0 ? null : text;
-            return value is null
-                || (
-                    Uri.TryCreate(text, UriKind.Absolute, out var address)
-                    && address is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" }
-                );
-        }
-
-        public override string Write(string? value) => value ?? "";
-
-        // Other tools take the key in the address.
-        public override string Shown(string text) => text.AsSpan().ContainsAny('@', '?') ? OptionEntry.Masked : text;
-    }
 }

@@ -49,6 +49,7 @@ internal static class NamedFiles
             (TlsKeys.Section, options.Tls.ForAdmin || options.Listeners.Any(l => l.Protocol.IsEncrypted)),
             (OAuthKeys.Section, options.Sasl.Mechanisms.Contains(SaslOptions.Bearer)),
             (BucketKeys.Section, options.Bucket is { Name: not null, Kind: Tiering.StoreKind.S3 }),
+            (AzureKeys.Section, options.Bucket.Kind == Tiering.StoreKind.Azure),
             (ClusterKeys.Section, options.Cluster.IsCluster),
             (TracingKeys.Section, options.Tracing.Enabled),
             (OtlpMetricsKeys.Section, options.OtlpMetrics.Enabled),

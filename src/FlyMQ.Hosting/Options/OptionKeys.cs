@@ -9,7 +9,7 @@ internal static class OptionKeys
     public static readonly IReadOnlyList<OptionSection> Sections =
     [
         BrokerKeys.Section, NodeKeys.Section, ClusterKeys.Section, SecurityKeys.Section, TlsKeys.Section, OAuthKeys.Section, AuthorizationKeys.Section, AuditKeys.Section, MetadataKeys.Section,
-        StorageKeys.Section, TieringKeys.Section, BucketKeys.Section, NetworkKeys.Section, QuotaKeys.Section, FetchKeys.Section,
+        StorageKeys.Section, TieringKeys.Section, BucketKeys.Section, AzureKeys.Section, NetworkKeys.Section, QuotaKeys.Section, FetchKeys.Section,
         TopicKeys.Section, ReplicationKeys.Section, ProducerKeys.Section, GroupKeys.Section, ConsumerGroupKeys.Section, ShareGroupKeys.Section, OffsetKeys.Section, TransactionKeys.Section, LoggingKeys.Section, ShutdownKeys.Section,
         MetricsKeys.Section, OtlpMetricsKeys.Section, ClientMetricsKeys.Section, TracingKeys.Section, HealthKeys.Section, AdminKeys.Section, SchemaKeys.Section,
     ];

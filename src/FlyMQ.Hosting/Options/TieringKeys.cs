@@ -84,7 +84,7 @@ internal static class TieringKeys
     {
         public override OptionForm Form => OptionForm.Text;
 
-        public override string Accepted => "s3://BUCKET[/PREFIX] or file:///FOLDER";
+        public override string Accepted => "s3://BUCKET[/PREFIX], azure://CONTAINER[/PREFIX] or file:///FOLDER";
 
         public override bool TryRead(string text, out BucketAddress? value)
         {

@@ -1,5 +1,7 @@
+using FlyMQ.Files;
 using FlyMQ.Hosting.Buckets;
 using FlyMQ.Hosting.Options;
+using FlyMQ.Metadata.Raft.Log;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Commands;
@@ -27,21 +29,62 @@ internal static class BucketProblems
             config = config with { Warnings = [.. config.Warnings, warning] };
         }
 
-        if (problem is null)
+        var hasUrl = EntryOf(TieringKeys.Url).Text.Length > 0;
+        if (problem is not null)
         {
-            return config;
+            return Failing(problem);
         }
 
-        var hasUrl = EntryOf(TieringKeys.Url).Text.Length > 0;
-        var entry = EntryOf(KeyOrNull(bucket, problem.Cause) ?? (hasUrl ? TieringKeys.Url : BucketKeys.Bucket));
-        return config with { Problems = [new(entry.Key.Name, entry.Shown, entry.Source, problem.Message)] };
+        try
+        {
+            return
+                StoredImage.ReadOrNull(OsFiles.Instance, config.Options!.Metadata.Folder) is { } image
+                && await OwnObjects.ProblemOfAsync(store, bucket.Address, image) is { } elsewhere
+                ? Naming(hasUrl ? TieringKeys.Url : BucketKeys.Prefix, elsewhere)
+                : config;
+        }
+        catch (ObjectStoreException error)
+        {
+            return Failing(error);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            var warning =
+                $"It was not checked whether the bucket has the objects of the data folder's cluster: {error.Message}";
+            return config with { Warnings = [.. config.Warnings, warning] };
+        }
 
         OptionEntry EntryOf(OptionKey key) => config.Entries.First(each => each.Key == key);
+
+        EffectiveConfig Failing(ObjectStoreException error) =>
+            Naming(KeyOrNull(bucket, error.Cause) ?? (hasUrl ? TieringKeys.Url : BucketKeys.Bucket), error.Message);
+
+        EffectiveConfig Naming(OptionKey key, string what) =>
+            config with
+            {
+                Problems = [new(key.Name, EntryOf(key).Shown, EntryOf(key).Source, what)],
+            };
     }
 
     /// <summary>Null for the key that names the bucket.</summary>
     private static OptionKey? KeyOrNull(BucketOptions bucket, StoreCause cause) =>
-        bucket.Kind == StoreKind.S3 ? KeyOfS3OrNull(bucket, cause) : null;
+        bucket.Kind switch
+        {
+            StoreKind.S3 => KeyOfS3OrNull(bucket, cause),
+            StoreKind.Azure => KeyOfAzureOrNull(bucket, cause),
+            _ => null,
+        };
+
+    private static OptionKey? KeyOfAzureOrNull(BucketOptions bucket, StoreCause cause) =>
+        cause switch
+        {
+            StoreCause.Address or StoreCause.Handshake or StoreCause.Store => bucket.Endpoint is null
+                ? AzureKeys.Account
+                : AzureKeys.Endpoint,
+            StoreCause.Certificate => AzureKeys.CertificateFile,
+            StoreCause.Key or StoreCause.Right => bucket.SasToken is null ? AzureKeys.AccountKey : AzureKeys.SasToken,
+            _ => null,
+        };
 
     private static OptionKey? KeyOfS3OrNull(BucketOptions bucket, StoreCause cause) =>
         cause switch

@@ -2,6 +2,7 @@ using FlyMQ.Files;
 using FlyMQ.Hosting.Buckets;
 using FlyMQ.Server.Options;
 using FlyMQ.Tiering;
+using FlyMQ.Tiering.Azure;
 using FlyMQ.Tiering.S3;
 
 namespace FlyMQ.Server.Commands;
@@ -14,6 +15,7 @@ internal static class Stores
         options.Bucket.Kind switch
         {
             StoreKind.Folder => new FolderStore(options.Bucket.Address, options.DataDir, OsFiles.Instance, time),
+            StoreKind.Azure => new AzureStore(options.Bucket, time),
             _ => new S3Store(options.Bucket, time),
         };
 }

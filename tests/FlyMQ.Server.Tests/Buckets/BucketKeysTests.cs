@@ -27,6 +27,16 @@ public sealed class BucketKeysTests
     [InlineData(".url=s3://records/flymq region=r", "needs one kind of credentials")]
     [InlineData(".url=file:///mnt/records bucket=records", "without tiering.s3.bucket")]
     [InlineData(".url=file:///mnt/records prefix=other", "without tiering.s3.bucket")]
+    [InlineData(".url=azure://records?sig=hunter2", "azure://CONTAINER")]
+    [InlineData(".url=azure://records .azure.sas_token=sig=hunter2", "needs its storage account")]
+    [InlineData(".url=azure://records .azure.account=flymq", "FLYMQ_TIERING_AZURE_ACCOUNT_KEY")]
+    [InlineData(
+        ".url=azure://records .azure.account=flymq .azure.account_key=hunter22 .azure.sas_token=sig=a",
+        "one kind"
+    )]
+    [InlineData(".azure.account_key=hunter2!", "Base64")]
+    [InlineData(".azure.sas_token=https://host/records?sig=hunter2", "after the question mark")]
+    [InlineData(".azure.endpoint=https://host/?sig=hunter2", "without a login")]
     public async Task Settings_that_cannot_work_are_refused_without_their_secret(string settings, string reason)
     {
         using var output = new StringWriter();

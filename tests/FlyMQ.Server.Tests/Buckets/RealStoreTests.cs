@@ -1,3 +1,5 @@
+using Azure.Storage;
+using Azure.Storage.Sas;
 using FlyMQ.Hosting.Buckets;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Options;
@@ -16,7 +18,7 @@ public sealed class RealStoreTests
     [Theory, InlineData("minio-tls"), InlineData("folder")]
     public Task A_store_keeps_its_promises(string kind) => KeepsPromisesAsync(kind, listed: 3);
 
-    [Theory, Trait("long", "tiering"), InlineData("minio"), InlineData("garage")]
+    [Theory, Trait("long", "tiering"), InlineData("minio"), InlineData("garage"), InlineData("azurite")]
     public Task A_store_keeps_its_promises_with_more_objects_than_a_page(string kind) =>
         KeepsPromisesAsync(kind, listed: 1010);
 
@@ -46,6 +48,60 @@ public sealed class RealStoreTests
                 $"tiering.s3.{key}",
                 reason
             );
+    }
+
+    [Fact, Trait("long", "tiering")]
+    public async Task Config_check_tries_a_container_with_a_key_or_a_signature()
+    {
+        await using var server = await LocalStore.StartAsync("azurite");
+        const string Good = "The configuration is good, and the bucket records works.\n";
+        const BlobContainerSasPermissions Reading = BlobContainerSasPermissions.Read | BlobContainerSasPermissions.List;
+
+        Assert.Equal(Good, await ConfigCheck.OfAsync(server.Settings));
+        Assert.Equal(
+            Good,
+            await WithSignatureAsync(Reading | BlobContainerSasPermissions.Write | BlobContainerSasPermissions.Delete)
+        );
+        ConfigCheck.Names(await WithSignatureAsync(Reading), "tiering.azure.sas_token", "lack the right");
+        await AssertNamesAsync("tiering.url", "azure://other", "there is no such bucket");
+        await AssertNamesAsync("tiering.azure.account_key", "hunter22", "credentials");
+        await AssertNamesAsync(
+            "tiering.azure.endpoint",
+            $"https://{server.Endpoint.Authority}/flymq",
+            "Writing azure://records/flymq/checks/"
+        );
+
+        using var store = Stores.Open(OptionsOf(server), TimeProvider.System);
+        Assert.Empty((await store.ListAsync("", after: null, Ending)).Objects);
+
+        async Task AssertNamesAsync(string key, string value, string reason) =>
+            ConfigCheck.Names(await ConfigCheck.OfAsync(server.Settings, (key, value)), key, reason);
+
+        async Task<string> WithSignatureAsync(BlobContainerSasPermissions rights)
+        {
+            var token = new BlobSasBuilder(rights, DateTimeOffset.UtcNow.AddHours(1))
+            {
+                BlobContainerName = LocalStore.Bucket,
+            }.ToSasQueryParameters(new StorageSharedKeyCredential(LocalStore.Account, LocalStore.Secret));
+            var told = await ConfigCheck.OfAsync(
+                server.Settings,
+                ("tiering.azure.account_key", ""),
+                ("tiering.azure.sas_token", $"?{token}")
+            );
+            Assert.DoesNotContain("sig=", told);
+            return told;
+        }
+    }
+
+    [Fact, Trait("long", "tiering")]
+    public async Task A_bucket_with_Object_Lock_works_and_config_check_names_its_versioning()
+    {
+        await using var server = await LocalStore.StartAsync("minio-locked");
+
+        var told = await ConfigCheck.OfAsync(server.Settings);
+
+        Assert.StartsWith("warning: The bucket records has versioning", told);
+        Assert.EndsWith("the bucket records works.\n", told);
     }
 
     internal static BrokerOptions OptionsOf(LocalStore server) =>

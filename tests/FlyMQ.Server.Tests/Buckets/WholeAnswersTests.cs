@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Http.Headers;
-using FlyMQ.Tiering.S3;
+using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

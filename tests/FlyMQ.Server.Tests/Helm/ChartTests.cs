@@ -138,6 +138,44 @@ public sealed class ChartTests
         );
 
     [Fact]
+    public async Task A_folder_as_the_bucket_is_a_claim_that_all_pods_mount()
+    {
+        var chart = await RenderedChart.OfAsync("tiering.url=file:///mnt/records,tiering.existingClaim=shared");
+
+        var mount = ((YamlSequenceNode)chart.Container["volumeMounts"]).Last();
+        var volume = ((YamlSequenceNode)chart.Set["template"]["spec"]["volumes"]).Last();
+        Assert.Equal(BucketOf(chart.VariablesOf(0)).Name, $"{mount["mountPath"]}");
+        Assert.Equal(
+            ($"{mount["name"]}", "shared"),
+            ($"{volume["name"]}", $"{volume["persistentVolumeClaim"]["claimName"]}")
+        );
+    }
+
+    [Fact]
+    public async Task A_container_at_Azure_gets_its_key_from_a_secret()
+    {
+        var chart = await RenderedChart.OfAsync(
+            "tiering.url=azure://records/flymq,tiering.account=mine,tiering.existingSecret=azure"
+        );
+        Dictionary<string, string> secret = new() { ["azure/account-key"] = "a2V5", ["azure/sas-token"] = "" };
+
+        var bucket = BucketOf(
+            ((YamlSequenceNode)chart.Container["env"])
+                .Cast<YamlMappingNode>()
+                .Where(variable => $"{variable["name"]}".StartsWith("FLYMQ_TIERING_", StringComparison.Ordinal))
+                .ToDictionary(
+                    variable => $"{variable["name"]}",
+                    variable =>
+                        variable.Children.TryGetValue("valueFrom", out var source)
+                            ? secret[$"{source["secretKeyRef"]["name"]}/{source["secretKeyRef"]["key"]}"]
+                            : $"{variable["value"]}"
+                )
+        );
+
+        Assert.Equal(("azure://records/flymq", "mine", "a2V5"), ($"{bucket}", bucket.Account, bucket.AccountKey));
+    }
+
+    [Fact]
     public void The_compose_file_has_a_bucket_only_if_its_environment_names_one()
     {
         var file = RenderedChart.Parse(File.ReadAllText(Path.Combine(Repository.Root, "deploy/compose/compose.yaml")));

@@ -52,6 +52,11 @@ public sealed class OptionReachTests
         To(BucketKeys.SecretAccessKey, o => o.Bucket.SecretAccessKey),
         To(BucketKeys.PlatformCredentials, o => o.Bucket.UsesPlatformCredentials),
         To(BucketKeys.CertificateFile, o => o.Bucket.CertificateFile),
+        To(AzureKeys.Account, o => o.Bucket.Account),
+        To(AzureKeys.AccountKey, o => o.Bucket.AccountKey),
+        To(AzureKeys.SasToken, o => o.Bucket.SasToken),
+        To(AzureKeys.Endpoint, o => o.Bucket.Endpoint?.OriginalString),
+        To(AzureKeys.CertificateFile, o => o.Bucket.CertificateFile),
         To(OAuthKeys.Keys, o => o.OAuth.Keys),
         To(OAuthKeys.Issuer, o => o.OAuth.Issuer),
         To(OAuthKeys.Audience, o => o.OAuth.Audience),
@@ -272,12 +277,17 @@ public sealed class OptionReachTests
         "authorization.super_users" or "authorization.roles" or "authorization.allow_everyone_if_no_acl_found" => [("authorization.enabled", "true")],
         "admin.tls" or "schemas.tls" => [("security.tls.certificate_file", "broker.pem"), ("security.tls.key_file", "broker.key")],
         "tiering.s3.bucket" => [("tiering.s3.region", "eu-central-1"), ("tiering.s3.access_key_id", "id"), ("tiering.s3.secret_access_key", "secret")],
+        "tiering.azure.account" => [Container, ("tiering.azure.account_key", "a2V5")],
+        "tiering.azure.account_key" or "tiering.azure.sas_token" => [Container, ("tiering.azure.account", "flymq")],
+        _ when key.Section == "tiering.azure" => [Container, ("tiering.azure.account", "flymq"), ("tiering.azure.account_key", "a2V5")],
         "observability.clients.forward_endpoint" => [],
         "observability.clients.forward_client_certificate_file" or "observability.clients.forward_client_key_file" =>
             [Endpoint, ("observability.clients.forward_client_certificate_file", "client.pem"), ("observability.clients.forward_client_key_file", "key.pem")],
         _ when key.Name.StartsWith("observability.clients.forward_", StringComparison.Ordinal) => [Endpoint],
         _ => [],
     };
+
+    private static (string, string) Container => ("tiering.url", "azure://records");
 
     private static (string, string) Endpoint => ("observability.clients.forward_endpoint", "http://localhost:4318");
 
@@ -292,7 +302,9 @@ public sealed class OptionReachTests
         "security.tls.client_auth" => "required",
         "security.tls.principal_mapping_rules" => "RULE:^CN=(.*)$/$1/L",
         "tiering.url" => "file:///mnt/records",
-        "tiering.s3.endpoint" => "http://localhost:9000",
+        "tiering.azure.account" or "tiering.azure.account_key" => "name",
+        "tiering.azure.sas_token" => "sp=rwdl&sig=a",
+        "tiering.s3.endpoint" or "tiering.azure.endpoint" => "http://localhost:9000",
         "cluster.nodes" => "1=a:9093",
         "cluster.secret" or "tiering.catalog_secret" => new string('s', 32),
         "metadata.listen" => "127.0.0.1:19093",

@@ -43,6 +43,10 @@ public sealed class TieringTests
     public Task Records_in_Garage_outlast_a_kill_and_the_loss_of_all_folders() =>
         UnderLoadAsync("garage", scene => scene.KillAndStartAsync(node: 1, isReplaced: false));
 
+    [Theory, InlineData("folder"), InlineData("azurite")]
+    public Task Records_in_other_kinds_of_stores_outlast_a_kill_and_the_loss_of_all_folders(string kind) =>
+        UnderLoadAsync(kind, scene => scene.KillAndStartAsync(node: 1, isReplaced: false));
+
     private static async Task UnderLoadAsync(string kind, Func<TieredScene, Task> steps)
     {
         await using var store = await LocalStore.StartAsync(kind);

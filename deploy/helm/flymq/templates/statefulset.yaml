@@ -91,12 +91,38 @@ spec:
             {{- end }}
             {{- end }}
             {{- $tiering := .Values.tiering | default dict }}
+            {{- $url := $tiering.url | default "" }}
+            {{- $folder := "" }}
+            {{- if $url }}
             {{- if $tiering.bucket }}
+            {{- fail "tiering.url takes the place of tiering.bucket" }}
+            {{- end }}
+            - name: FLYMQ_TIERING_URL
+              value: {{ quote $url }}
+            {{- end }}
+            {{- if hasPrefix "file://" $url }}
+            {{- $folder = (urlParse $url).path }}
+            {{- else if hasPrefix "azure://" $url }}
+            - name: FLYMQ_TIERING_AZURE_ACCOUNT
+              value: {{ required "azure:// needs tiering.account" $tiering.account | quote }}
+            {{- with $tiering.endpoint }}
+            - name: FLYMQ_TIERING_AZURE_ENDPOINT
+              value: {{ quote . }}
+            {{- end }}
+            {{- range list "account-key" "sas-token" }}
+            - name: FLYMQ_TIERING_AZURE_{{ replace "-" "_" . | upper }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ required "azure:// needs tiering.existingSecret" $tiering.existingSecret | quote }}
+                  key: {{ . }}
+                  optional: true
+            {{- end }}
+            {{- else if or $url $tiering.bucket }}
             {{- if not (or $tiering.region $tiering.endpoint) }}
-            {{- fail "tiering.bucket needs tiering.region or tiering.endpoint" }}
+            {{- fail "A bucket of S3 needs tiering.region or tiering.endpoint" }}
             {{- end }}
             {{- if eq (empty $tiering.existingSecret) (empty $tiering.platformCredentials) }}
-            {{- fail "tiering.bucket needs either tiering.existingSecret or tiering.platformCredentials" }}
+            {{- fail "A bucket of S3 needs either tiering.existingSecret or tiering.platformCredentials" }}
             {{- end }}
             {{- range $key := list "bucket" "region" "endpoint" "platformCredentials" }}
             {{- with get $tiering $key }}
@@ -153,6 +179,10 @@ spec:
             - name: tls
               mountPath: /etc/flymq-tls
             {{- end }}
+            {{- if $folder }}
+            - name: bucket
+              mountPath: {{ quote $folder }}
+            {{- end }}
       volumes:
         - name: config
           configMap:
@@ -163,6 +193,11 @@ spec:
         - name: tls
           secret:
             secretName: {{ quote . }}
+        {{- end }}
+        {{- if $folder }}
+        - name: bucket
+          persistentVolumeClaim:
+            claimName: {{ required "file:// needs tiering.existingClaim" $tiering.existingClaim | quote }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:

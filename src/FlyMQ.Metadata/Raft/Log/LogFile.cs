@@ -77,6 +77,15 @@ internal sealed class LogFile : IDisposable
         }
     }
 
+    /// <summary>Replays the file and changes nothing in it, so another process may be appending.</summary>
+    /// <exception cref="LogDamagedException">It is damaged, or has got several frames while its last one was read.</exception>
+    public static void Read(IFiles files, string folder, LogContent content)
+    {
+        var path = Path.Combine(folder, Name);
+        using var log = new LogFile(files, path, files.Open(path, FileOpenMode.Read));
+        log.Replay(content);
+    }
+
     /// <summary>Writes and flushes records. After an exception the file must not be used again.</summary>
     public void Append(IReadOnlyList<LogRecord> records)
     {
@@ -217,6 +226,15 @@ internal sealed class LogFile : IDisposable
         // A killed process leaves writes in the cache, and a failed flush leaves bytes there that the disk lacks.
         _file.Flush();
         _file.DropFromCache(0, 0);
+        if (!Replay(content))
+        {
+            WriteEndMark();
+        }
+    }
+
+    /// <returns>False if the last write was torn.</returns>
+    private bool Replay(LogContent content)
+    {
         _length = _file.Length;
         ReadHeader();
 
@@ -237,7 +255,7 @@ internal sealed class LogFile : IDisposable
             );
             if (length == 0)
             {
-                return;
+                return true;
             }
 
             var records = length <= Room ? block.Read(_end + FrameBytes, length) : throw Damage("is cut short");
@@ -259,7 +277,7 @@ internal sealed class LogFile : IDisposable
             throw Damage($"does not match its checksum at byte {_end}");
         }
 
-        WriteEndMark();
+        return false;
     }
 
     private void ReadHeader()

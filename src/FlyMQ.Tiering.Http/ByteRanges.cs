@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 
-namespace FlyMQ.Tiering.S3;
+namespace FlyMQ.Tiering.Http;
 
 /// <summary>Checks that an answer has the bytes that were asked for. A proxy may ignore or shorten a range (RFC 9110).</summary>
 internal static class ByteRanges
@@ -10,6 +10,12 @@ internal static class ByteRanges
     /// <exception cref="InvalidDataException">The answer has other bytes.</exception>
     public static int CountOf(string? contentRange, long contentLength, long position, int wanted)
     {
+        // At an object's very end, Azurite answers with an empty range instead of 416.
+        if (contentLength == 0 && contentRange == $"bytes {position}-{position - 1}/{position}")
+        {
+            return 0;
+        }
+
         var (from, length) =
             contentRange is null ? (0, contentLength)
             : ContentRangeHeaderValue.TryParse(contentRange, out var range) ? (range.From ?? -1, range.Length ?? -1)

@@ -1,7 +1,7 @@
-namespace FlyMQ.Tiering.S3;
+namespace FlyMQ.Tiering.Http;
 
 /// <summary>
-/// Gives the SDK its XML only when all of it is there, and on a thread of the pool. The SDK parses with blocking reads, and
+/// Gives an SDK its XML only when all of it is there, and on a thread of the pool. An SDK parses with blocking reads, and
 /// a broker's answers arrive on the threads that poll all sockets. A read there would wait for itself, and stop the clients.
 /// </summary>
 internal sealed class WholeAnswers(HttpMessageHandler inner) : DelegatingHandler(inner)
@@ -19,7 +19,8 @@ internal sealed class WholeAnswers(HttpMessageHandler inner) : DelegatingHandler
         {
             answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             // An object's bytes are left to their reader, which does not block.
-            if (request.Headers.Range is null || !answer.IsSuccessStatusCode)
+            var isOfObject = request.Headers.Range is not null || request.Headers.Contains("x-ms-range");
+            if (!isOfObject || !answer.IsSuccessStatusCode)
             {
                 await answer.Content.LoadIntoBufferAsync(MaxBytes, cancellationToken).ConfigureAwait(false);
             }
