@@ -102,6 +102,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             StartTiering = () => (_tiering = NewTiering(parts)).Tiers,
             MirrorsChanged = () => (_mirroring ??= NewMirroring(parts)).OnChanged(),
         };
+        Backups = new BackupsBeforeDeletion(parts.Metadata, _local, () => _tiering?.Tiers, parts.Tiering ?? new());
         _readers = new GroupMetrics(_partitions.Traffic) { Owners = new PartitionOwners { Starts = new FetchStarts(parts.Work.FirstOffsets), Trails = new FetchTrails(parts.Work.FirstOffsets) } };
         var groupMetrics = parts.Nodes is null ? _readers : new GroupMetrics(_partitions.Traffic);
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers) { NodeId = parts.NodeId };
@@ -179,6 +180,8 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Null until the cluster tiers a topic.</summary>
     internal TierServices? Tiering => _tiering;
+
+    internal BackupsBeforeDeletion Backups { get; }
 
     /// <summary>Null until the cluster has a mirror.</summary>
     internal MirrorServices? Mirroring => _mirroring;
@@ -415,7 +418,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         _groups,
         _transactions.Coordinator,
         parts.Nodes,
-        parts.TierSettings,
+        parts.TierSettings with { AgeMsOf = (id, offset) => (long)(_arrivals.AgeOf(id, offset) * 1000 ?? 0) },
         parts.Failed);
 
     private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -462,14 +465,14 @@ public sealed class KafkaBroker : IAsyncDisposable
         var proposals = new TopicProposals(parts.Metadata, changes, _local, Guid.NewGuid);
         var creation = new TopicCreation(parts.Metadata, proposals, parts.Topics, parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         var logLevels = new LoggerConfigs(parts.LogLevels);
-        var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null };
+        var alteration = new ConfigAlteration(parts.Metadata, changes, _local, parts.Configs, logLevels, parts.Loggers, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null, Backups = Backups };
         var aclChanges = new AclChanges(changes);
         var produce = new ProduceHandler(_producing);
         return apis
             .Add(parts.AroundProduce?.Invoke(produce, _producing.Lookup) ?? produce)
             .Add(new FetchHandler(_fetching, _sessions, parts.Tracing))
             .Add(new ListOffsetsHandler(_partitions, _heavy, parts.Metadata))
-            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit))
+            .Add(new DeleteRecordsHandler(_partitions, parts.Metadata, parts.Audit) { Backups = Backups })
             .Add(new InitProducerIdHandler(_transactions.Ids, _transactions.Coordinator))
             .Add(new AddPartitionsToTxnHandler(_transactions.Coordinator, parts.Metadata))
             .Add(new AddOffsetsToTxnHandler(_transactions.Coordinator, _groups, creation))
@@ -503,6 +506,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(Changing(new CreateTopicsHandler(parts.Metadata, proposals, parts.Configs, parts.Topics, parts.Work, Guid.NewGuid) { HasBucket = parts.NewObjectStore is not null }))
             .Add(Changing(new DeleteTopicsHandler(parts.Metadata, changes, _local, parts.Topics, Guid.NewGuid)
             {
+                Backups = Backups,
                 TrashClock = parts.Tiering?.TrashMs == 0 ? null : () => Files.Clocks.TimeOfDay.Of(parts.Time).LatestMs,
             }))
             .Add(Changing(new CreatePartitionsHandler(parts.Metadata, changes, _local, Guid.NewGuid)))

@@ -60,6 +60,7 @@ internal static class CommandLine
             ClusterCommands.Create(),
             MirrorCommands.Create(),
             TieringCommands.Create(),
+            BackupCommands.Create(),
             TransactionCommands.Create(),
             ClusterCommands.Health(),
             TopCommand.Create(),

@@ -74,10 +74,14 @@ internal sealed class ImageEdit(ClusterImage image)
     {
         if (resource.Type == ConfigResourceType.Topic)
         {
-            Put(Image.Topics[resource.Name] with { Configs = configs });
+            // Switching off gives up the bucket's records, even if a backup begins in its place.
+            var topic = Image.Topics[resource.Name];
+            var isSwitchedOff = TieringConfigs.IsOn(topic.Configs) && !TieringConfigs.IsOn(configs);
+            Put(topic with { Configs = configs, Pointers = isSwitchedOff ? [] : topic.Pointers });
             return;
         }
 
+        var wasBackedUp = TieringConfigs.IsBackupOn(Image);
         _configs.Add(resource);
         Image = Image with
         {
@@ -85,6 +89,13 @@ internal sealed class ImageEdit(ClusterImage image)
             ConfigBytes = Image.ConfigBytes + ImageLimits.SizeOf(resource, configs) - ImageLimits.SizeOf(resource, Image.ConfigsOf(resource)),
             Subscriptions = Image.Subscriptions.With(resource, Image.ConfigsOf(resource), configs),
         };
+        if (wasBackedUp != TieringConfigs.IsBackupOn(Image))
+        {
+            foreach (var topic in Image.Topics.Values.Where(topic => topic.Pointers.IsEmpty == TieringConfigs.IsTiered(Image, topic)))
+            {
+                Put(topic);
+            }
+        }
     }
 
     /// <summary>Keeps a user as it is now. One without credentials is removed.</summary>
@@ -144,7 +155,7 @@ internal sealed class ImageEdit(ClusterImage image)
     // A partition has a pointer exactly while its topic is tiered, whichever command has created or configured it.
     private TopicImage WithPointers(TopicImage topic)
     {
-        var missing = (TieringConfigs.IsOn(topic.Configs) ? topic.Partitions.Length : 0) - topic.Pointers.Length;
+        var missing = (TieringConfigs.IsTiered(Image, topic) ? topic.Partitions.Length : 0) - topic.Pointers.Length;
         return missing == 0 ? topic
             : missing < 0 ? topic with { Pointers = [] }
             : topic with { Pointers = [.. topic.Pointers, .. Enumerable.Repeat(new TierPointer(Image.Version, Image.Version), missing)] };

@@ -236,14 +236,18 @@ public sealed partial class Partition
 
             // First, because it ends at any moment, and the others' progress then counts in a stricter way.
             var keepsTransactions = KeepsTransactions;
-            // The bucket may have the value that a local tombstone deletes. So it is like a replica that has cleaned nothing.
+            // The bucket may have the value that a local tombstone deletes. So it is like a replica that has cleaned nothing, or as far as a backup has.
             var remote = _remote;
-            var (others, goal) = remote is null ? _leader?.Cleaning ?? _follower?.Cleaning ?? default : default;
+            var bounds = remote?.Bounds;
+            var (others, goal) = bounds is null or { IsBackup: true }
+                ? _leader?.Cleaning ?? _follower?.Cleaning ?? default
+                : default;
+            others = Offset.Min(others, bounds?.TombstonesMayGoBelow ?? others);
             return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others)
             {
                 Goal = goal,
                 KeepsTransactions = keepsTransactions,
-                IsCleanedInBucket = remote?.Cleaning is not null,
+                IsCleanedInBucket = remote?.Cleaning is not null && bounds is { IsBackup: false },
             };
         }
     }

@@ -16,5 +16,11 @@ internal sealed class Backoff(TierParts parts)
         Volatile.Write(ref _untilMs, parts.MonotonicMs() + halfMs + ((uint)parts.NewId().GetHashCode() % (halfMs + 1)));
     }
 
+    /// <summary>The last attempt has failed.</summary>
+    public bool HasFailed => Volatile.Read(ref _failures) > 0;
+
     public void NoteSuccess() => _failures = 0;
+
+    /// <summary>Ends this pause. The next failure gets a longer one all the same.</summary>
+    public void End() => Volatile.Write(ref _untilMs, long.MinValue);
 }

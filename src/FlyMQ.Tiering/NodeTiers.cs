@@ -66,6 +66,14 @@ internal sealed class NodeTiers(TierParts parts)
         }
     }
 
+    public TieredLog? LogOrNull(TopicIdPartition id)
+    {
+        lock (_gate)
+        {
+            return _logs.GetValueOrDefault(id);
+        }
+    }
+
     /// <summary>Gives a partition its topic's pointer. Called before the partition hears of its role in that image.</summary>
     public void Configure(Partition partition, TopicImage topic, TopicConfig config)
     {

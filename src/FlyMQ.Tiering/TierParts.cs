@@ -31,6 +31,9 @@ internal sealed record TierParts
     /// <summary>Without it, catalogs lack the values that topics inherit.</summary>
     public ConfigResolver? Configs { get; init; }
 
+    /// <summary>How long ago this node has got a record, in ms, also if that was before its start. 0 if it does not know.</summary>
+    public Func<TopicIdPartition, Offset, long> AgeMsOf { get; init; } = static (_, _) => 0;
+
     public required Func<ClusterImage> Image { get; init; }
 
     /// <inheritdoc cref="IMetadataQuorum.ProposeAsync"/>

@@ -41,6 +41,8 @@ internal sealed class TieredLog : IRemoteLog
 
     public Partition Partition { get; }
 
+    public NodeTiers Tiers => _tiers;
+
     public TierPointer Pointer => _pointer;
 
     /// <summary>An announced catalog names the ranges below it as they were uploaded.</summary>
@@ -70,17 +72,20 @@ internal sealed class TieredLog : IRemoteLog
         {
             (_pointer, _config) = (pointer, config);
             var start = Offset.Max(_bounds.Start, pointer.Start);
+            var cleanedBelow = config.IsBackup ? Offset.Zero : pointer.CleanedBelow;
             _bounds = new TierBounds(start, pointer.End, pointer.Manifest?.EndEpoch ?? LeaderEpoch.None)
             {
                 ResetEpoch = pointer.ResetEpoch,
                 HeldAt = pointer.HeldAt,
-                CleanedBelow = pointer.CleanedBelow,
+                CleanedBelow = cleanedBelow,
+                IsBackup = config.IsBackup,
+                TombstonesMayGoBelow = config.IsBackup ? pointer.CleanedBelow : Offset.Zero,
             };
             _retention = _retention with
             {
                 Ms = config.LocalRetentionMs,
                 Bytes = config.LocalRetentionBytes,
-                CleanedBelow = pointer.CleanedBelow,
+                CleanedBelow = cleanedBelow,
             };
         }
     }

@@ -29,6 +29,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
     private readonly long[] _failures = new long[Enum.GetValues<TierWork>().Length];
     private readonly Dictionary<(TierWork, ObjectFault?), long> _loggedAt = [];
     private long _badObjects;
+    private volatile string? _lastFailure;
 
     /// <summary>Some work has failed in the last two minutes.</summary>
     public bool HasFailed
@@ -42,6 +43,9 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         }
     }
 
+    /// <summary>The message of the last failure, if that is <see cref="HasFailed">recent</see>.</summary>
+    public string? RecentFailure => HasFailed ? _lastFailure : null;
+
     /// <summary>The failures in which an object was missing or damaged.</summary>
     public long BadObjects => Volatile.Read(ref _badObjects);
 
@@ -54,6 +58,7 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         lock (_gate)
         {
             _failures[(int)work]++;
+            _lastFailure = error.Message;
             _badObjects += kind.Fault is ObjectFault.Missing or ObjectFault.Damaged ? 1 : 0;
             if (_loggedAt.TryGetValue(kind, out var at) && time.GetElapsedTime(at) < Quiet)
             {

@@ -26,6 +26,15 @@ internal sealed record TieringOptions
     /// <summary>The time between two rounds of a node's upkeep. Each joins its commits into one command.</summary>
     public int RoundMs { get; init; } = 1000;
 
+    /// <summary>The same while a backup waits for the node.</summary>
+    public int BackupRoundMs => Math.Max(1, RoundMs / 50);
+
+    /// <summary>The longest that a deletion waits for its backup. A request to the admin API waits twice as long.</summary>
+    public long DeletionWaitMs { get; init; } = 20_000;
+
+    /// <summary>Expired records go without their upload when that has made no progress for so long, and one catalog's interval.</summary>
+    public long RetentionWaitMs { get; init; } = 600_000;
+
     /// <summary>The time between two looks at a partition's retention.</summary>
     public long RetentionIntervalMs { get; init; } = 60_000;
 

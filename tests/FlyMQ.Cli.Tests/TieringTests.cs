@@ -102,6 +102,77 @@ public sealed class TieringTests : IAsyncDisposable
         Assert.Contains("1 to 1", (await RunAsync("audit query --type tiering.adopt --format json")).Output);
     }
 
+    [Fact]
+    public async Task One_key_and_one_command_back_up_a_cluster_and_name_what_is_left_out()
+    {
+        await StartAsync("data", maxLagMs: 3_600_000);
+        await RunAsync("topics create orders --partitions 1");
+        await RunAsync("topics create scratch --config remote.storage.enable=false");
+        await RunAsync("produce orders", "a\nb\n");
+        (await TryAsync("backup now")).FailedWith("backup.enable=true");
+        await RunAsync("cluster alter --config backup.enable=true");
+
+        var backup = await RunAsync("backup now");
+
+        Assert.StartsWith("Backed up 1 topic with 1 partition", backup.Output, StringComparison.Ordinal);
+        Assert.Contains("scratch It is not tiered.", backup.Rows);
+        await RunAsync("topics restore orders --as copy");
+        Assert.Contains(
+            "The records are uploaded first, and stay in the bucket for 24 h.",
+            (await RunAsync("topics purge orders --dry-run")).Output
+        );
+        await RunAsync("produce orders", "c\n");
+        await RunAsync("topics delete orders --yes");
+        await RunAsync("topics restore orders");
+        await RunAsync("cluster alter --config backup.enable=false");
+        Assert.Equal(["a", "b"], await ValuesAsync("copy"));
+        Assert.Equal(["a", "b", "c"], await ValuesAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Another_clusters_catalog_refuses_deletions_until_the_uploads_are_disabled()
+    {
+        await StartAsync("data", maxLagMs: 3_600_000);
+        await RunAsync($"topics create orders --partitions 1 {Tiered} --config local.retention.ms=1000");
+        await RunAsync("backup now");
+        await RunAsync("produce orders", "a\n");
+        var own = _store.Objects.First(each => each.Key.Contains("/catalog/", StringComparison.Ordinal));
+        _store.Objects[$"{own.Key[..own.Key.LastIndexOf('/')]}/{1_000_000:D20}-{Guid.NewGuid():N}"] = own.Value;
+
+        (await TryAsync("topics purge orders --yes")).FailedWith("Another cluster");
+        (await TryAsync("topics delete orders --yes")).FailedWith("remote.log.copy.disable=true");
+
+        Assert.Equal(["a"], await ValuesAsync("orders"));
+        await RunAsync("topics alter orders --config remote.log.copy.disable=true");
+        await RunAsync("topics purge orders --yes");
+        await RunAsync("topics delete orders --yes");
+    }
+
+    [Fact]
+    [Trait("long", "tiering")]
+    public async Task The_wait_of_a_record_for_its_upload_outlasts_a_restart()
+    {
+        await StartAsync("data", maxLagMs: 3_600_000);
+        await RunAsync($"topics create orders --partitions 1 {Tiered}");
+        await RunAsync("produce orders", "a\n");
+        await UntilAsync(async () => await WaitedSecondsAsync() >= 4);
+        await StopAsync();
+
+        var started = System.Diagnostics.Stopwatch.StartNew();
+        await StartAsync("data", maxLagMs: 3_600_000);
+
+        // The node notes arrivals once a second.
+        await UntilAsync(async () => await WaitedSecondsAsync() > started.Elapsed.TotalSeconds + 1);
+
+        async Task<double> WaitedSecondsAsync() =>
+            (await RunAsync("topics describe orders --output json"))
+                .Json.GetProperty("partitions")[0]
+                .GetProperty("upload_lag_seconds")
+                is { ValueKind: System.Text.Json.JsonValueKind.Number } lag
+                ? lag.GetDouble()
+                : 0;
+    }
+
     private static async Task UntilAsync(Func<Task<bool>> holds)
     {
         using var patience = new CancellationTokenSource(SharedBroker.Patience);
@@ -111,7 +182,7 @@ public sealed class TieringTests : IAsyncDisposable
         }
     }
 
-    private async Task StartAsync(string folder)
+    private async Task StartAsync(string folder, long maxLagMs = 0)
     {
         Dictionary<string, string> flags = new()
         {
@@ -131,7 +202,7 @@ public sealed class TieringTests : IAsyncDisposable
         Assert.Empty(config.Problems);
         var quick = config.Options!.Tiering with
         {
-            MaxLagMs = 0,
+            MaxLagMs = maxLagMs,
             RoundMs = 10,
             CatalogIntervalMs = 10,
             SweepIntervalMs = 200,

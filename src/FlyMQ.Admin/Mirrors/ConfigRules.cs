@@ -41,6 +41,10 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
                     );
                 }
             }
+            else if (key.Name == TieringConfigs.Enable && value != "true" && TieringConfigs.IsBackupOn(image))
+            {
+                LeaveOut(config, "It would take the topic out of this cluster's backup.");
+            }
             else if (key.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal))
             {
                 LeaveOut(config, "It names the source's brokers.");

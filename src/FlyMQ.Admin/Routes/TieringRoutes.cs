@@ -32,6 +32,7 @@ internal static class TieringRoutes
         api.MapDelete("/tiering/trash/{topic}", PurgeAsync)
             .WithName("purgeDeletedTopic")
             .Declare("Gives up a deleted topic, by name or id", alter);
+        api.MapPost("/tiering/backup", BackupRoute.BackUpAsync).Declare("Uploads all records that wait", alter);
         api.MapPost("/tiering/adopt", Adoption.AdoptAsync).Declare("Takes over another cluster's catalog", alter);
     }
 

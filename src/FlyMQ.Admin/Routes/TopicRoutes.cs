@@ -206,13 +206,8 @@ internal static class TopicRoutes
             ApiException.ThrowIf(result.ErrorCode, about, result.ErrorMessage);
         }
 
-        var hours = TieringRoutes.OptionsOf(call).TrashMs / TimeSpan.MillisecondsPerHour;
-        return call.Changed(
-            about,
-            topic.Pointers.IsEmpty || hours == 0
-                ? "deleted with all its records"
-                : $"deleted. Its uploaded records stay in the bucket for {hours} h (tiering.trash_hours)"
-        );
+        var wayBack = BackupRoute.WayBack(call, topic, isPurge: false);
+        return call.Changed(about, wayBack is null ? "deleted with all its records" : $"deleted. {wayBack}");
     }
 
     internal static async Task<ChangeResult> AddPartitionsAsync(AdminCall call, AddPartitions body)
@@ -282,6 +277,7 @@ internal static class TopicRoutes
         );
         if (!call.DryRun)
         {
+            await BackupRoute.BeforePurgeAsync(call, topic.Id, cuts);
             cuts = await DeleteRecordsAsync(call, topic, cuts);
         }
 
@@ -292,6 +288,7 @@ internal static class TopicRoutes
         return new PurgeResult(call.DryRun, purged.Sum(p => p.NewStartOffset - p.OldStartOffset), purged)
         {
             Understood = Understood.Purge(before?.Describe(call.Now)),
+            WayBack = BackupRoute.WayBack(call, topic, isPurge: true) is { } wayBack ? $"{wayBack}." : null,
         };
     }
 

@@ -8,6 +8,8 @@ using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Tiering;
+using FlyMQ.Tiering.Backups;
 
 namespace FlyMQ.Broker.Mirroring;
 
@@ -180,8 +182,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
 
         var view = Partition.View;
         var start = Offset.Min(_sourceStart, view.HighWatermark);
-        _deletion =
-            start > view.LogStartOffset ? Partition.DeleteRecordsAsync(start, AppendOrigin.Coordinator).AsTask() : null;
+        _deletion = start > view.LogStartOffset ? DeleteBelowAsync(start) : null;
         return Offset.Min(_sourceStart, _end) > view.LogStartOffset;
     }
 
@@ -194,6 +195,22 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
             $"The source's batch at or after offset {Position.Offset} has {bytes} bytes, and a node with this much "
             + $"memory takes batches of up to {largestBatch}.";
         copy.Stop(this, new MirrorStop(MirrorStopKind.BadBatch, text));
+    }
+
+    // The copy goes on while the bucket fails, and the deletion is tried again.
+    private async Task<DeleteRecordsOutcome> DeleteBelowAsync(Offset start)
+    {
+        if (Partition.Remote is TieredLog tiered)
+        {
+            var starts = new Dictionary<TopicIdPartition, Offset> { [Partition.Id] = start };
+            var backup = new DeletionBackup(tiered.Tiers).OfRecordsAsync(starts, timeoutMs: 0, CancellationToken.None);
+            if ((await backup.ConfigureAwait(false)).Count > 0 || HasEnded)
+            {
+                return new DeleteRecordsOutcome(ErrorCode.None, Partition.View.LogStartOffset);
+            }
+        }
+
+        return await Partition.DeleteRecordsAsync(start, AppendOrigin.Coordinator).ConfigureAwait(false);
     }
 
     private static string ErrorText(ErrorCode error) =>

@@ -9,6 +9,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
@@ -25,6 +26,8 @@ internal sealed class TierServices : IAsyncDisposable
     private readonly BackgroundLoops _loops;
     private readonly Savepoints _savepoints;
     private readonly Lazy<IObjectStore>? _store;
+    private readonly IDisposable? _subscription;
+    private long _askedAtMs = long.MinValue;
 
     public TierServices(
         IMetadataQuorum metadata,
@@ -49,6 +52,7 @@ internal sealed class TierServices : IAsyncDisposable
                 Producers = settings.Producers,
                 Cleaner = settings.CleanerNow ?? (static () => new CleanerOptions()),
                 Configs = settings.Configs,
+                AgeMsOf = settings.AgeMsOf ?? (static (_, _) => 0),
                 Image = () => metadata.Image,
                 ProposeAsync = ProposeAsync,
                 OnDiskAsync = OnOwnThreadAsync,
@@ -66,9 +70,24 @@ internal sealed class TierServices : IAsyncDisposable
         if (_store is not null)
         {
             var (upkeep, catalogs) = (new TierUpkeep(Tiers), new CatalogWriter(Tiers, _savepoints));
-            _loops.Start("The upkeep of tiered partitions", _ => RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync));
+            var ofUpkeep = new RoundPause(Tiers.Parts, () => upkeep.IsInHurry || IsBehindBackup());
+            var ofCatalogs = new RoundPause(Tiers.Parts, () =>
+                metadata.LeaderId == settings.NodeId && catalogs.IsInHurry
+            );
+            _subscription = metadata.Subscribe(change =>
+            {
+                if (change.After.Tiers?.BackupAt > (change.Before.Tiers?.BackupAt ?? 0))
+                {
+                    Volatile.Write(ref _askedAtMs, Tiers.Parts.MonotonicMs());
+                    ofUpkeep.Wake();
+                    ofCatalogs.Wake();
+                }
+            });
+            _loops.Start("The upkeep of tiered partitions", _ =>
+                RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync, ofUpkeep)
+            );
             _loops.Start("The writing of catalogs", _ =>
-                RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync)
+                RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync, ofCatalogs)
             );
             var copier = new SourceCopier(Tiers, () => metadata.LeaderId == settings.NodeId);
             _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync, copier.EndAsync));
@@ -81,6 +100,7 @@ internal sealed class TierServices : IAsyncDisposable
     /// <summary>May be called again.</summary>
     public async ValueTask DisposeAsync()
     {
+        _subscription?.Dispose();
         await _loops.DisposeAsync().ConfigureAwait(false);
         _savepoints.Dispose();
         if (_store is { IsValueCreated: true })
@@ -106,7 +126,11 @@ internal sealed class TierServices : IAsyncDisposable
     private Task WriteCatalogAsync(CatalogWriter catalogs) =>
         _metadata.LeaderId == Tiers.Parts.NodeId ? catalogs.RunOnceAsync() : Task.CompletedTask;
 
-    private async Task RepeatAsync(Func<Task> round, Func<Task>? end = null)
+    // The partitions hear of a request a little later than the image has it.
+    private bool IsBehindBackup() =>
+        Tiers.Parts.MonotonicMs() < Volatile.Read(ref _askedAtMs) + Tiers.Parts.Options.RoundMs;
+
+    private async Task RepeatAsync(Func<Task> round, Func<Task>? end = null, RoundPause? pause = null)
     {
         var parts = Tiers.Parts;
         try
@@ -114,8 +138,7 @@ internal sealed class TierServices : IAsyncDisposable
             while (true)
             {
                 await round().ConfigureAwait(false);
-                await Task.Delay(TimeSpan.FromMilliseconds(parts.Options.RoundMs), parts.Time, parts.Stopping)
-                    .ConfigureAwait(false);
+                await (pause?.WaitAsync() ?? parts.PauseAsync(parts.Options.RoundMs)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (parts.Stopping.IsCancellationRequested)
@@ -153,4 +176,7 @@ internal sealed record TierSettings(
     public required ConfigResolver Configs { get; init; }
 
     public Func<CleanerOptions>? CleanerNow { get; init; }
+
+    /// <inheritdoc cref="TierParts.AgeMsOf"/>
+    public Func<TopicIdPartition, Offset, long>? AgeMsOf { get; init; }
 }

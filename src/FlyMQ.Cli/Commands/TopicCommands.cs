@@ -282,11 +282,9 @@ internal static class TopicCommands
             ("new_start", p => p.NewStartOffset)
         );
         var summary = $"{(purge.DryRun ? "Would delete" : "Deleted")} {Words.Count(purge.Records, "record")}.";
-        return new Answer(
-            Json.Of(purge),
-            grid,
-            (purge.DryRun ? new Report().Line(summary).Line(understood) : new Report().Line(summary)).TableIfAny(grid)
-        );
+        var report = purge.DryRun ? new Report().Line(summary).Line(understood) : new Report().Line(summary);
+        report = purge.WayBack is { } wayBack ? report.Line(wayBack) : report;
+        return new Answer(Json.Of(purge), grid, report.TableIfAny(grid));
     }
 
     private static Grid TopicGrid(IEnumerable<TopicInfo> topics) =>

@@ -31,6 +31,7 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(Page<OpenTransactionInfo>))]
 [JsonSerializable(typeof(TieringInfo))]
 [JsonSerializable(typeof(Page<TrashInfo>))]
+[JsonSerializable(typeof(BackupResult))]
 [JsonSerializable(typeof(AdoptStranger))]
 [JsonSerializable(typeof(AdoptionResult))]
 [JsonSerializable(typeof(GroupDiagnosis))]

@@ -52,3 +52,17 @@ internal sealed record AdoptedOffsets(string Topic, int Partition, long StartOff
 
 /// <summary>Records that an adoption gives up, and of which no other copy is known.</summary>
 internal sealed record LostOffsets(string Topic, int Partition, long FirstOffset, long LastOffset, string Reason);
+
+/// <param name="Time">A restore has all records that the backed-up topics had committed then.</param>
+/// <param name="LeftOutTopics">The number of topics that the backup lacks, without the brokers' own.</param>
+/// <param name="LeftOut">The first 1,000 of them.</param>
+internal sealed record BackupResult(
+    bool DryRun,
+    DateTimeOffset Time,
+    int Topics,
+    int Partitions,
+    int LeftOutTopics,
+    IReadOnlyList<LeftOutTopic> LeftOut
+);
+
+internal sealed record LeftOutTopic(string Name, string Reason);

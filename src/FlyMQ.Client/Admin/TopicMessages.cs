@@ -127,6 +127,10 @@ public sealed record PurgeResult(bool DryRun, long Records, IReadOnlyList<Purged
     /// <summary>How the position was read, as a sentence.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Understood { get; init; }
+
+    /// <summary>How the records can be restored from the bucket, in sentences. Null if they cannot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WayBack { get; init; }
 }
 
 public sealed record PurgedPartition(int Partition, long OldStartOffset, long NewStartOffset);

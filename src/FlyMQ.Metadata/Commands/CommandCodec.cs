@@ -106,6 +106,8 @@ public static class CommandCodec
             (CommandType.AdoptCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AdoptCatalog.Read(head.Id, ref r)),
             (CommandType.HoldPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => HoldPartitions.Read(head.Id, ref r)),
             (CommandType.ExpireCatalogs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ExpireCatalogs.Read(head.Id, ref r)),
+            (CommandType.RequestBackup, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RequestBackup.Read(head.Id, ref r)),
+            (CommandType.ReportBackups, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportBackups.Read(head.Id, ref r)),
             (CommandType.EmptyTrash, 1, _, _, _) => reader.Struct((ref MetadataReader r) => EmptyTrash.Read(head.Id, ref r)),
             (CommandType.NoteInheritedConfigs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => NoteInheritedConfigs.Read(head.Id, ref r)),
             (CommandType.ChangeRetentionHolds, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ChangeRetentionHolds.Read(head.Id, ref r)),

@@ -50,6 +50,7 @@ public static class BrokerConfigs
     [
         Fixed("advertised.listeners", List, null, Any, "The addresses clients are told, one per listener."),
         Fixed("auto.create.topics.enable", ConfigType.Boolean, "true", Any, "Whether a topic is created when a client asks for one that does not exist."),
+        new ConfigKey(TieringConfigs.Backup, ConfigType.Boolean, "false", Any, "Backs up every topic without a remote.storage.enable of its own in the bucket. It is set for all brokers."),
         Fixed("broker.id", Int, "-1", Any, "This node's number; the same as node.id."),
         Fixed("broker.rack", ConfigType.String, null, Any, "The rack of this node. Replicas are spread over racks."),
         Fixed("connections.max.idle.ms", Long, "600000", Any, "A connection without a request for so long is closed, in milliseconds."),

@@ -212,7 +212,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
             MaxCompactionLagMs = Number("max.compaction.lag.ms"),
             DeleteRetentionMs = Number("delete.retention.ms"),
             Schemas = SchemaConfigs.Read(Text),
-            Tiering = TieringConfigs.Read(overrides, Number, cleanup.Contains("delete")),
+            Tiering = TieringConfigs.Read(image, overrides, Number, cleanup.Contains("delete")),
         };
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys of tiered storage as they hold for a topic (KIP-405, KIP-950). −1 is without limit.</summary>
@@ -7,6 +9,12 @@ internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionB
     /// <summary>A segment waits for its upload until it is so old, or so many bytes follow it.</summary>
     public (long Ms, long Bytes) CopyLag { get; init; }
 
+    /// <summary>Not even a backup uploads.</summary>
+    public bool IsCopyDisabled { get; init; }
+
+    /// <summary>Only <c>backup.enable</c> tiers the topic. Its replicas keep and compact all that they would without it.</summary>
+    public bool IsBackup { get; init; }
+
     public bool DelaysUploads => CopyLag.Ms != 0 && CopyLag.Bytes != 0;
 }
 
@@ -14,32 +22,56 @@ internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionB
 internal static class TieringConfigs
 {
     public const string Enable = "remote.storage.enable";
+    public const string CopyDisable = "remote.log.copy.disable";
+
+    /// <summary>The key of all brokers that tiers every topic without a <see cref="Enable"/> of its own.</summary>
+    public const string Backup = "backup.enable";
 
     private const string DeleteOnDisable = "remote.log.delete.on.disable";
-    private const string CopyDisable = "remote.log.copy.disable";
     private const long AsRetention = -2;
     private const long AsLocalRetention = -1;
 
     /// <summary>No default switches it on, so every node finds the same.</summary>
     public static bool IsOn(IReadOnlyDictionary<string, string> overrides) => IsTrue(overrides, Enable);
 
+    public static bool IsCopyDisabled(IReadOnlyDictionary<string, string> overrides) => IsTrue(overrides, CopyDisable);
+
+    /// <summary>Only the image counts, and no node's settings, because the state machine makes the pointers.</summary>
+    public static bool IsBackupOn(ClusterImage image) => IsTrue(image.ConfigsOf(ConfigResource.AllBrokers), Backup);
+
+    public static bool IsTiered(ClusterImage image, TopicImage topic) =>
+        IsOn(topic.Configs) || (!topic.IsInternal && IsBackedUp(image, topic.Configs));
+
+    /// <summary>The overrides of a topic that has records only in the bucket. It stays tiered without <see cref="Backup"/>.</summary>
+    public static ImmutableSortedDictionary<string, string> OfRestored(
+        ImmutableSortedDictionary<string, string> overrides
+    ) => overrides.ContainsKey(Enable) ? overrides : overrides.Add(Enable, "true");
+
     /// <summary>Null for a topic that is not tiered.</summary>
     /// <param name="numberOf">Gives the value that holds for a key.</param>
     /// <param name="deletes">The topic's <c>cleanup.policy</c> has <c>delete</c>.</param>
     public static TieringConfig? Read(
+        ClusterImage image,
         IReadOnlyDictionary<string, string> overrides,
         Func<string, long> numberOf,
         bool deletes
     )
     {
+        var isDisabled = IsCopyDisabled(overrides);
         if (!IsOn(overrides))
         {
-            return null;
+            return IsBackedUp(image, overrides)
+                ? new(-1, -1, Uploads: !isDisabled) { IsCopyDisabled = isDisabled, IsBackup = true }
+                : null;
         }
 
         var (ms, bytes) = (Lag("ms"), Lag("bytes"));
-        var uploads = !IsTrue(overrides, CopyDisable) && (ms >= 0 || bytes >= 0);
-        return new(Local("retention.ms"), Local("retention.bytes"), uploads) { CopyLag = (ms, bytes) };
+        var uploads = !isDisabled && (ms >= 0 || bytes >= 0);
+        return new(Local("retention.ms"), Local("retention.bytes"), uploads)
+        {
+            CopyLag = (ms, bytes),
+            IsCopyDisabled = isDisabled,
+        };
 
         long Lag(string unit) =>
             numberOf($"remote.copy.lag.{unit}") is not AsLocalRetention and var lag ? lag : Local($"retention.{unit}");
@@ -85,20 +117,43 @@ internal static class TieringConfigs
         var (ms, bytes) = config.Delete ? (config.RetentionMs, config.RetentionBytes) : (-1, -1);
         return MetadataVersions.Lacking(image, MetadataVersions.Tiering, Enable)
             ?? (topic.IsInternal ? $"The broker's own topic {topic.Name} cannot be tiered." : null)
-            ?? ProblemOfLocal("retention.ms", tiering.LocalRetentionMs, ms, tiering.Uploads)
-            ?? ProblemOfLocal("retention.bytes", tiering.LocalRetentionBytes, bytes, tiering.Uploads)
+            ?? ProblemOfLocal("retention.ms", tiering.LocalRetentionMs, ms)
+            ?? ProblemOfLocal("retention.bytes", tiering.LocalRetentionBytes, bytes)
             ?? ProblemOfLag("ms", tiering.CopyLag.Ms, tiering.LocalRetentionMs)
             ?? ProblemOfLag("bytes", tiering.CopyLag.Bytes, tiering.LocalRetentionBytes);
     }
 
+    /// <summary>Why brokers cannot get this value of <see cref="Backup"/>; null if they can.</summary>
+    public static string? ProblemOfBackup(
+        ClusterImage image,
+        ConfigResource brokers,
+        IReadOnlyDictionary<string, string> after,
+        bool hasBucket
+    )
+    {
+        if (!after.ContainsKey(Backup))
+        {
+            return null;
+        }
+
+        if (brokers != ConfigResource.AllBrokers)
+        {
+            return $"{Backup} holds for the whole cluster, and cannot be set for one node.";
+        }
+
+        return IsTrue(after, Backup) && !IsBackupOn(image) && !hasBucket
+            ? $"{Backup} needs a bucket, and this node's settings name none."
+            : MetadataVersions.Lacking(image, MetadataVersions.Backups, Backup);
+    }
+
+    private static bool IsBackedUp(ClusterImage image, IReadOnlyDictionary<string, string> overrides) =>
+        IsBackupOn(image) && !overrides.ContainsKey(Enable);
+
     private static string? ProblemOfLag(string unit, long lag, long local) =>
         local >= 0 && lag > local ? $"remote.copy.lag.{unit}={lag} exceeds local.retention.{unit}={local}." : null;
 
-    private static string? ProblemOfLocal(string key, long local, long total, bool uploads) =>
-        total >= 0 && (local < 0 || local > total) ? $"local.{key}={local} keeps more than {key}={total}."
-        : !uploads && local != total
-            ? $"With {CopyDisable}=true, local.{key} has to be {AsRetention} or equal to {key}."
-        : null;
+    private static string? ProblemOfLocal(string key, long local, long total) =>
+        total >= 0 && (local < 0 || local > total) ? $"local.{key}={local} keeps more than {key}={total}." : null;
 
     private static bool IsTrue(IReadOnlyDictionary<string, string> overrides, string key) =>
         overrides.TryGetValue(key, out var value) && bool.TryParse(value, out var isTrue) && isTrue;

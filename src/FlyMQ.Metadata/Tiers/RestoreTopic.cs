@@ -47,7 +47,8 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
         var source = Foreign
             ?? edit.Image.TopicOrNull(Source.TopicId)
             ?? edit.Image.Tiers?.Trash.Find(Source.TopicId)?.Topic;
-        if (source?.Pointers.Length != Topic.Assignments.Length || !Configs.TieringConfigs.IsOn(Topic.Configs))
+        var configs = Configs.TieringConfigs.OfRestored(Topic.Configs);
+        if (source?.Pointers.Length != Topic.Assignments.Length || !Configs.TieringConfigs.IsOn(configs))
         {
             return new CommandResult(
                 ErrorCode.UnknownTopicOrPartition,
@@ -66,7 +67,7 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
         // The copies keep their versions, and the sweep deletes only objects from before its fence.
         edit.SkipToVersion(Math.Max(edit.Image.Version, ForeignVersion + 1));
         var (id, version) = (RestoredTopicIds.Of(Topic.TopicId, edit.Image.Version), edit.Image.Version);
-        var item = CreateTopics.Create(edit, Topic with { TopicId = id }, Limits);
+        var item = CreateTopics.Create(edit, Topic with { TopicId = id, Configs = configs }, Limits);
         if (item.Error != ErrorCode.None)
         {
             return new CommandResult(item.Error, item.Message);

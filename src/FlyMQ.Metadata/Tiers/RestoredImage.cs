@@ -50,6 +50,9 @@ internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret
         foreach (var topic in catalog.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             var source = new TierSource(root, topic.Id);
+            var configs = topic.IsInternal
+                ? topic.Configs
+                : InheritedConfigs.ForRestore(catalog, topic, Configs, edit.Image);
             edit.Put(
                 topic with
                 {
@@ -60,9 +63,7 @@ internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret
                             RetentionHold.On(pointer.RestoredFrom(source, edit.Image.Version), edit.Image)
                         ),
                     ],
-                    Configs = topic.IsInternal
-                        ? topic.Configs
-                        : InheritedConfigs.ForRestore(catalog, topic, Configs, edit.Image),
+                    Configs = topic.Pointers.IsEmpty ? configs : TieringConfigs.OfRestored(configs),
                 }
             );
         }

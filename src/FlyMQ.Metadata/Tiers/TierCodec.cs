@@ -47,21 +47,30 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
-        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0 || pointer.Hold is not null)
+        var hasBackup = pointer.Backup != default;
+        var hasLaterFields = pointer.Hold is not null || hasBackup;
+        if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0 || hasLaterFields)
         {
             writer.List(pointer.Sources, Write);
             writer.Int(pointer.AdoptedAt);
         }
 
-        if (pointer.HeldAt != 0 || pointer.Hold is not null)
+        if (pointer.HeldAt != 0 || hasLaterFields)
         {
             writer.Int(pointer.HeldAt);
         }
 
-        if (pointer.Hold is { } hold)
+        if (hasLaterFields)
         {
-            writer.Int(hold.End.Value);
-            writer.Int(hold.Records);
+            writer.Int(pointer.Hold?.End.Value ?? 0);
+            writer.Int(pointer.Hold?.Records ?? 0);
+        }
+
+        if (hasBackup)
+        {
+            writer.Int(pointer.Backup.AskedAt);
+            writer.Int(pointer.Backup.DoneFor);
+            writer.Int((int)pointer.Backup.Holdup);
         }
     }
 
@@ -76,6 +85,7 @@ internal static class TierCodec
             AdoptedAt = reader.Int(),
             HeldAt = reader.Int(),
             Hold = new RetentionHold(new(reader.Int()), reader.Int()) is { End.Value: > 0 } hold ? hold : null,
+            Backup = new(reader.Int(), reader.Int(), (BackupHoldup)reader.Int32()),
         };
 
     public static void Write(MetadataWriter writer, TierSource source)
@@ -107,7 +117,8 @@ internal static class TierCodec
         Write(writer, tiers.Stranger ?? default);
         writer.List([.. tiers.Trash.Topics], Write);
         writer.Int(tiers.CatalogAtMs);
-        var hasLaterFields = tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty || tiers.Inherited is not null;
+        var hasLaterFields =
+            tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty || tiers.Inherited is not null || tiers.BackupAt != 0;
         if (tiers.HeldAt != 0 || hasLaterFields)
         {
             writer.Int(tiers.HeldAt);
@@ -123,9 +134,14 @@ internal static class TierCodec
             });
         }
 
-        if (tiers.Inherited is { } inherited)
+        if (tiers.Inherited is not null || tiers.BackupAt != 0)
         {
-            writer.Map(inherited);
+            writer.Map(tiers.Inherited ?? ClusterImage.NoConfigs);
+        }
+
+        if (tiers.BackupAt != 0)
+        {
+            writer.Int(tiers.BackupAt);
         }
     }
 
@@ -142,6 +158,7 @@ internal static class TierCodec
             KeptFrom = reader.Int(),
             GivenUp = reader.List(static (ref MetadataReader r) => new GivenUpTopic(r.Uuid(), r.Int())),
             Inherited = ReadInheritedOrNull(ref reader),
+            BackupAt = reader.Int(),
         };
 
     private static ImmutableSortedDictionary<string, string>? ReadInheritedOrNull(ref MetadataReader reader) =>

@@ -29,6 +29,9 @@ internal sealed record TierImage
     /// <summary>The controller's <see cref="InheritedConfigs"/>; null until it has told them.</summary>
     public ImmutableSortedDictionary<string, string>? Inherited { get; init; }
 
+    /// <summary>The image version of the last <see cref="RequestBackup"/>. A catalog is due at once until one has it.</summary>
+    public long BackupAt { get; init; }
+
     public TopicTrash Trash { get; init; } = TopicTrash.Empty;
 
     /// <summary>A sweep may have deleted what only the catalogs before this version need.</summary>

@@ -46,6 +46,8 @@ internal sealed record TierPointer(long Since, long Revision)
     /// <summary>Null unless retention waits for an operator since a restore.</summary>
     public RetentionHold? Hold { get; init; }
 
+    public BackupState Backup { get; init; }
+
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
 
@@ -78,6 +80,7 @@ internal sealed record TierPointer(long Since, long Revision)
             Revision = version,
             ResetEpoch = default,
             HeldAt = 0,
+            Backup = default,
             Sources = HasRecords
                 ?
                 [

@@ -205,7 +205,8 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
 
     /// <summary>
     /// An empty replica of a tiered partition begins at the tiered end. If the bucket fails, it copies the leader's log,
-    /// provided that this has all records. Otherwise it would not know the producers of the others.
+    /// provided that this has all records. Otherwise it would not know the producers of the others. If the bucket is only
+    /// a backup, the replica prefers the leader's log.
     /// </summary>
     /// <returns>True if the answer must not be applied.</returns>
     private static bool TurnsToBucket(Entry entry, FollowerRole role, in ReplicaAnswer said)
@@ -213,8 +214,8 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
         var first = said.Kind == ReplicaAnswerKind.Restart ? said.Offset : Offset.Zero;
         var needsBucket = first > said.Start;
         if (
-            (needsBucket || !entry.HasAskedBucket)
-            && entry.Partition.Remote is { Bounds: { HasRecords: true } bounds } remote
+            entry.Partition.Remote is { Bounds: { HasRecords: true } bounds } remote
+            && (needsBucket || !(entry.HasAskedBucket || bounds.IsBackup))
             && bounds.End >= first
             && bounds.End > said.Start
         )

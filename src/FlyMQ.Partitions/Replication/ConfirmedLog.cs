@@ -10,12 +10,10 @@ namespace FlyMQ.Partitions.Replication;
 internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
 {
     /// <summary>How far the other replicas are told that this one has cleaned.</summary>
-    /// <remarks>A tiered one tells nothing, because it may have uploaded a value before it removed it.</remarks>
     public static Offset CleanUpToOf(Partition partition) =>
-        partition.Remote is not null ? Offset.Zero
-        : partition.Assignment is not { HasGenerations: true } ? partition.Log.CleanUpTo
+        partition.Assignment is not { HasGenerations: true } ? CleanWithBucket(partition)
         : partition.Confirmed is { } confirmed && confirmed.Cuts == partition.Cuts
-            ? Offset.Min(confirmed.CleanUpTo, partition.Log.CleanUpTo)
+            ? Offset.Min(confirmed.CleanUpTo, CleanWithBucket(partition))
         : Offset.Zero;
 
     /// <summary>
@@ -30,7 +28,14 @@ internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
     {
         // In this order, because a cut or a pass may end in between.
         var cuts = partition.Cuts;
-        var cleanUpTo = partition is { Log.IsPlain: true, Remote: null } ? partition.Log.CleanUpTo : Offset.Zero;
+        var cleanUpTo = partition.Log.IsPlain ? CleanWithBucket(partition) : Offset.Zero;
         return cleanUpTo > CleanUpToOf(partition) || IsAwaitedBy(partition) ? new(cleanUpTo, cuts) : null;
+    }
+
+    // A tiered replica may have uploaded a value before it removed it.
+    private static Offset CleanWithBucket(Partition partition)
+    {
+        var cleanUpTo = partition.Log.CleanUpTo;
+        return Offset.Min(cleanUpTo, partition.Remote?.Bounds.TombstonesMayGoBelow ?? cleanUpTo);
     }
 }

@@ -15,6 +15,12 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// <summary>The bucket is compacted below it. Its tombstones there may go, so no local record there is served.</summary>
     public Offset CleanedBelow { get; init; }
 
+    /// <summary>The bucket is only a backup. Each replica has all records and compacts them, and <see cref="CleanedBelow"/> is 0.</summary>
+    public bool IsBackup { get; init; }
+
+    /// <summary>A backup has no value that a tombstone below it deletes, so replicas may remove those. Else 0.</summary>
+    public Offset TombstonesMayGoBelow { get; init; }
+
     /// <summary>Not 0 while an adoption counts the records that it gives up. It names that hold.</summary>
     public long HeldAt { get; init; }
 

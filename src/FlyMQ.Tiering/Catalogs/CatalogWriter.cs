@@ -25,10 +25,15 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     private ObjectId? _toldStranger;
     private long _nextMs = long.MinValue;
     private long _nextLookMs = long.MinValue;
+    private long _nextBackupMs = long.MinValue;
+    private long _seenBackupAt;
     private long? _nextSweepMs;
     private bool _hasFenced;
     private (long At, long SeenMs) _hold;
     private Task _sweep = Task.CompletedTask;
+
+    /// <summary>A backup waits for a catalog, so the next round should come soon.</summary>
+    public bool IsInHurry => IsAskedBy(_parts.Image().Tiers) && !_backoff.HasFailed;
 
     private Bucket Bucket => tiers.Bucket;
 
@@ -36,11 +41,20 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     {
         await _inherited.RunOnceAsync().ConfigureAwait(false);
         var (image, nowMs, options) = (_parts.Image(), _parts.MonotonicMs(), _parts.Options);
-        if (image.Tiers is null || nowMs < _nextMs || !_backoff.IsOver)
+        var isAsked = IsAskedBy(image.Tiers);
+        if (image.Tiers is null || nowMs < (isAsked ? _nextBackupMs : _nextMs))
         {
             return;
         }
 
+        // A new request tries at once, because the bucket may be back.
+        if (!_backoff.IsOver && image.Tiers.BackupAt == _seenBackupAt)
+        {
+            return;
+        }
+
+        // Requests that come within this time share the next catalog.
+        (_seenBackupAt, _nextBackupMs) = (image.Tiers.BackupAt, nowMs + (options.RoundMs / 4));
         await ReleaseAsync(image.Tiers, nowMs).ConfigureAwait(false);
         await ExpireAsync(image.Tiers).ConfigureAwait(false);
         // Nodes may restart more often than sweeps are due.
@@ -49,6 +63,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
         await (_sweep.IsCompleted ? _sweep : Task.CompletedTask).ConfigureAwait(false);
         if (
             !sweeps
+            && !isAsked
             && image.Tiers.Stranger is null
             && _written is not null
             && !CatalogFormat.HasChanged(_written, image)
@@ -88,6 +103,9 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
 
     /// <inheritdoc cref="Uploading.TierUpkeep.EndAsync"/>
     public Task EndAsync() => _sweep;
+
+    private static bool IsAskedBy(TierImage? tiers) =>
+        tiers is { Stranger: null } && tiers.BackupAt > (tiers.Catalog?.Version ?? 0);
 
     // The node that was adopting may have died.
     private async Task ReleaseAsync(TierImage image, long nowMs)

@@ -1,7 +1,9 @@
 using FlyMQ.Files.Clocks;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Backups;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Reading;
 
@@ -17,12 +19,18 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     private readonly UploadLag _lag = new(tiers.Parts.Options.MaxLagMs);
     private readonly Backoff _uploads = new(tiers.Parts);
     private readonly Backoff _downloads = new(tiers.Parts);
+    private readonly LedBackup _backup = new(log, epoch);
+    private readonly ExpiryWait _expiry = new(log, tiers.Parts);
+
+    // Earlier records have waited under another leader, or before a restart.
+    private readonly Offset _inheritedBelow = log.Partition.View.EndOffset;
     private readonly Lock _gate = new();
 
     // Under the lock.
     private bool _isWriting;
     private bool _hasCleanedLast;
     private bool _isUploadWaiting;
+    private bool _isUrgent;
 
     // The writer sets it, and the upkeep clears it.
     private volatile TierChange? _uploaded;
@@ -46,6 +54,9 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     /// <summary>The manifest that waits for its commit. It is proposed until it has an outcome.</summary>
     public TierChange? Uncommitted => _isCommitted ? null : _uploaded;
 
+    /// <inheritdoc cref="LedBackup.IsAsked"/>
+    public bool IsAsked => _backup.IsAsked;
+
     private Partition Partition => log.Partition;
 
     /// <summary>Takes the outcome of <see cref="Uncommitted"/>.</summary>
@@ -64,6 +75,26 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
                 (_isCommitted, _uploaded) = (false, null);
             }
         }
+    }
+
+    /// <inheritdoc cref="LedBackup.Follow"/>
+    public bool FollowBackups(ClusterImage image)
+    {
+        if (!_backup.Follow(image.Tiers))
+        {
+            return false;
+        }
+
+        // The bucket may be back.
+        _uploads.End();
+        return true;
+    }
+
+    /// <inheritdoc cref="LedBackup.Report"/>
+    public BackupReport? ReportBackup(ClusterImage image)
+    {
+        var view = Partition.View;
+        return _backup.Report(image, view, NextOf(view), _uploads.HasFailed);
     }
 
     /// <summary>True if a step of the cleaner may begin. <see cref="EndWriting"/> has to follow then.</summary>
@@ -92,12 +123,16 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     {
         var view = Partition.View;
         var eligible = EligibleUpTo(view);
-        log.LagMs = log.Config.Uploads ? _lag.Measure(NextOf(view), eligible, _parts.MonotonicMs()) : 0;
-        var isDue = mayUpload && _uploads.IsOver && NextOf(view) < DueUpTo(eligible);
+        log.LagMs = log.Config.Uploads ? MeasureLag(NextOf(view), eligible) : 0;
+        // Retention waits for the upload of what it takes.
+        var expiredBelow = _parts.Options.TrashMs == 0 ? Offset.Zero : log.ExpiredBelow;
+        var isUrgent = NextOf(view) < Offset.Max(_backup.Goal, expiredBelow);
+        var isDue = mayUpload && _uploads.IsOver && NextOf(view) < DueUpTo(view, eligible, isUrgent);
         lock (_gate)
         {
             var begins = isDue && !_isWriting && _uploaded is null;
             _isUploadWaiting = isDue && !begins;
+            _isUrgent = isUrgent;
             (_isWriting, _hasCleanedLast) = (_isWriting || begins, _hasCleanedLast && !begins);
             return begins;
         }
@@ -114,7 +149,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
             if (view.LeaderEpoch == epoch && Partition.Remote == log)
             {
                 uploaded = await new Upload(tiers, slots, Partition, pointer, view)
-                    .RunAsync(DueUpTo(EligibleUpTo(view)))
+                    .RunAsync(DueUpTo(view, EligibleUpTo(view), IsUrgent()))
                     .ConfigureAwait(false);
                 _uploads.NoteSuccess();
             }
@@ -139,6 +174,9 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     {
         var (pointer, view, nowMs) = (log.Pointer, Partition.View, _parts.MonotonicMs());
         var (start, bytes) = (Offset.Max(pointer.Start, view.LogStartOffset), pointer.Bytes);
+        var expiredBelow = Offset.Min(log.ExpiredBelow, view.HighWatermark);
+        // In a backup the disks decide, because a range would expire earlier than its segment.
+        start = log.Config.IsBackup ? _expiry.Limit(start, Offset.Max(start, expiredBelow)) : start;
         var objects = new CachedObjects(Partition, tiers);
         var manifest = start < pointer.End && _downloads.IsOver ? log.ManifestOf(pointer, objects) : null;
         var isDue = start != _lastRetention.Start || nowMs >= _lastRetention.AtMs + _parts.Options.RetentionIntervalMs;
@@ -158,26 +196,54 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
         }
 
         // Records that were never uploaded expire too, but only after all that are before them.
-        start = start >= pointer.End ? Offset.Max(start, Offset.Min(log.ExpiredBelow, view.HighWatermark)) : start;
+        start = start >= pointer.End ? _expiry.Limit(start, Offset.Max(start, expiredBelow)) : start;
         return (start, bytes) == (pointer.Start, pointer.Bytes)
             ? null
             : new TierChange(Partition.Id, epoch, pointer.Revision, start) { Bytes = start < pointer.End ? bytes : 0 };
     }
 
-    private (Offset Start, long Bytes)? Plan(Manifest manifest, Offset start, CachedObjects objects) =>
-        RemoteRetention.Plan(
-            manifest,
-            start,
-            Partition.Log.BytesFrom(manifest.End),
-            log.Pointer.Hold is null ? Partition.Log.Config : Partition.Log.Config with { Delete = false },
-            TimeOfDay.Of(_parts.Time).EarliestMs,
-            objects.RangesOf
-        );
+    private (Offset Start, long Bytes)? Plan(Manifest manifest, Offset start, CachedObjects objects)
+    {
+        var config = Partition.Log.Config;
+        var plan = PlanFrom(start, expires: !log.Config.IsBackup && log.Pointer.Hold is null);
+        return plan is { Start: var wanted } && _expiry.Limit(start, wanted) is var limit && limit < wanted
+            ? PlanFrom(limit, expires: false)
+            : plan;
+
+        (Offset Start, long Bytes)? PlanFrom(Offset from, bool expires) =>
+            RemoteRetention.Plan(
+                manifest,
+                from,
+                Partition.Log.BytesFrom(manifest.End),
+                expires ? config : config with { Delete = false },
+                TimeOfDay.Of(_parts.Time).EarliestMs,
+                objects.RangesOf
+            );
+    }
 
     private Offset NextOf(ReadView view) => Offset.Max(log.Bounds.Next, view.LogStartOffset);
 
-    private Offset DueUpTo(Offset eligible) =>
-        !log.Config.Uploads || Partition.Log.FenceReason is not null ? Offset.Zero
+    private bool IsUrgent()
+    {
+        lock (_gate)
+        {
+            return _isUrgent;
+        }
+    }
+
+    private long MeasureLag(Offset next, Offset eligible)
+    {
+        var lagMs = _lag.Measure(next, eligible, _parts.MonotonicMs());
+        // With remote.copy.lag.* a record's wait begins long after its arrival.
+        return next < Offset.Min(eligible, _inheritedBelow) && !log.Config.DelaysUploads
+            ? Math.Max(lagMs, _parts.AgeMsOf(Partition.Id, next))
+            : lagMs;
+    }
+
+    private Offset DueUpTo(ReadView view, Offset eligible, bool isUrgent) =>
+        log.Config.IsCopyDisabled || Partition.Log.FenceReason is not null ? Offset.Zero
+        : isUrgent ? view.LastStableOffset
+        : !log.Config.Uploads ? Offset.Zero
         : log.LagMs >= _parts.Options.MaxLagMs ? eligible
         : Offset.Min(eligible, Partition.Log.ClosedBelow);
 

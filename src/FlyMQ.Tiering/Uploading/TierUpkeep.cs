@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -24,10 +26,15 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     private readonly BucketCleaner _cleaner = new(tiers);
     private readonly HoldUpkeep _holds = new(tiers);
     private readonly ConcurrentQueue<LedTier> _due = new();
+    private readonly ConcurrentQueue<LedTier> _asked = new();
     private readonly List<Task> _uploaders = [];
     private readonly Dictionary<TieredLog, Task> _restarts = [];
     private readonly HashSet<TopicIdPartition> _toldOfOtherRecords = [];
     private Dictionary<TieredLog, LedTier> _led = [];
+    private long _hurryUntilMs = long.MinValue;
+
+    /// <summary>Somebody waits for a backup of a partition here, so the next round should come soon.</summary>
+    public bool IsInHurry => _parts.MonotonicMs() < _hurryUntilMs && _led.Values.Any(led => led.IsAsked);
 
     public async Task RunOnceAsync()
     {
@@ -74,11 +81,17 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         foreach (var each in led.Values)
         {
             each.FollowPointer();
+            if (each.FollowBackups(_parts.Image()))
+            {
+                _hurryUntilMs = _parts.MonotonicMs() + _parts.Options.DeletionWaitMs;
+            }
         }
 
         // The cleaner first, or a partition with a backlog would never be compacted.
         _cleaner.RunOnce(led);
         BeginUploads(mayUpload: _parts.Image().Tiers is { Catalog: not null, Stranger: null });
+        await ReportBackupsAsync().ConfigureAwait(false);
+        await KeepSoleCopiesAsync().ConfigureAwait(false);
         foreach (var partition in led.Keys.Select(log => log.Partition))
         {
             // A failure is logged there, and the next round tries again.
@@ -143,14 +156,50 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         }
     }
 
+    // A report that is lost is made again in the next round.
+    private async Task ReportBackupsAsync()
+    {
+        var reports = _led.Values.Select(led => led.ReportBackup(_parts.Image())).OfType<BackupReport>().ToList();
+        foreach (var piece in reports.Chunk(ChangesOfCommand))
+        {
+            await _parts.ProposeAsync(new ReportBackups(_parts.NewId(), [.. piece])).ConfigureAwait(false);
+        }
+    }
+
+    // After an unclean election or an adoption, a backup may have records that the leader lacks. They must outlast its key.
+    private async Task KeepSoleCopiesAsync()
+    {
+        var topics = _led
+            .Keys.Where(log =>
+                log.Config.IsBackup
+                && log.Partition.View is { IsLeader: true } view
+                && view.LocalStartOffset > view.LogStartOffset
+                && _parts.Image().TopicOrNull(log.Partition.Id.TopicId) is { Pointers.IsEmpty: false } topic
+                && !TieringConfigs.IsOn(topic.Configs)
+            )
+            .Select(log => log.Partition.Topic)
+            .Distinct()
+            .ToList();
+        foreach (var topic in topics)
+        {
+            ConfigEntryChange entry = new(TieringConfigs.Enable, ConfigOperation.Set, "true");
+            ConfigChange change = new(ConfigResource.Topic(topic), ReplaceAll: false, [entry]);
+            var result = await _parts.ProposeAsync(new AlterConfigs(_parts.NewId(), [change])).ConfigureAwait(false);
+            if (result.OutcomeOf(0).Error == ErrorCode.None)
+            {
+                _parts.Events.StaysTiered(topic);
+            }
+        }
+    }
+
     private void BeginUploads(bool mayUpload)
     {
         foreach (var led in _led.Values.Where(led => led.TryBeginUpload(mayUpload)))
         {
-            _due.Enqueue(led);
+            (led.IsAsked ? _asked : _due).Enqueue(led);
         }
 
-        while (_uploaders.Count < MaxUploads && !_due.IsEmpty)
+        while (_uploaders.Count < MaxUploads && !(_asked.IsEmpty && _due.IsEmpty))
         {
             _uploaders.Add(UploadAllAsync());
         }
@@ -158,7 +207,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
 
     private async Task UploadAllAsync()
     {
-        while (_due.TryDequeue(out var led))
+        while (_asked.TryDequeue(out var led) || _due.TryDequeue(out led))
         {
             await led.UploadAsync(_slots).ConfigureAwait(false);
         }

@@ -26,10 +26,6 @@ public sealed class TieredTopicTests
         "retention.bytes=1000 local.retention.bytes=-1",
         "local.retention.bytes=-1 keeps more than retention.bytes=1000."
     )]
-    [InlineData(
-        "remote.log.copy.disable=true local.retention.ms=5",
-        "With remote.log.copy.disable=true, local.retention.ms has to be -2 or equal to retention.ms."
-    )]
     public async Task Keys_that_do_not_go_with_tiering_are_refused_for_a_new_topic_and_for_a_tiered_one(
         string keys,
         string message

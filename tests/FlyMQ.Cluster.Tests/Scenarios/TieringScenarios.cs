@@ -140,7 +140,8 @@ public sealed class TieringScenarios : Scenario
     [Fact]
     public void A_deposed_leader_acknowledges_nothing_because_its_successor_has_raised_the_start()
     {
-        BeginTiered();
+        // A is the controller too, and writes no catalog without images.
+        BeginTiered(options: Quick with { RetentionWaitMs = 0 });
         Until(() => Pointer.End == Ledger.End);
         HoldFetchesOf(B, C);
         var lost = Send(A);

@@ -73,6 +73,8 @@ public sealed class EncodingTests
         new HoldPartitions(A, [new(B, 1)]),
         new NoteInheritedConfigs(A, ClusterImage.NoConfigs.Add("k", "v")),
         new ChangeRetentionHolds(A, [new(new(B, 1), 3)]),
+        new RequestBackup(A, [new(B, 1)]),
+        new ReportBackups(A, [new(new(B, 1), new(2), 3, BackupHoldup.Transaction)]),
         new EmptyTrash(A, [B]),
         new AdoptCatalog(A, new(6, B), [new(6, A)], [new(new(B, 1), new(2), new(3, 4) { Start = new(5) }, new(7))], [new(new(A, "t", false, [], Some.Configs()), 8)]),
     ];
@@ -126,6 +128,8 @@ public sealed class EncodingTests
         ["HoldPartitions"] = "0113000000430100112233445566778899aabbccddeeff00160000000111000000ffeeddccbbaa9988776655443322110002",
         ["NoteInheritedConfigs"] = "0113000000560100112233445566778899aabbccddeeff00090000000104000000026b0276",
         ["ChangeRetentionHolds"] = "0113000000570100112233445566778899aabbccddeeff00170000000112000000ffeeddccbbaa998877665544332211000206",
+        ["RequestBackup"] = "0113000000540100112233445566778899aabbccddeeff00160000000111000000ffeeddccbbaa9988776655443322110002",
+        ["ReportBackups"] = "0113000000550100112233445566778899aabbccddeeff00190000000114000000ffeeddccbbaa9988776655443322110002040604",
         ["EmptyTrash"] = "0113000000440100112233445566778899aabbccddeeff00150000000110000000ffeeddccbbaa99887766554433221100",
         ["AdoptCatalog"] = "0113000000450100112233445566778899aabbccddeeff006b0000000cffeeddccbbaa9988776655443322110001110000000c00112233445566778899aabbccddeeff0120000000ffeeddccbbaa9988776655443322110002040900000006080a0000000000000e011a0000001500000000112233445566778899aabbccddeeff027400000010",
     };

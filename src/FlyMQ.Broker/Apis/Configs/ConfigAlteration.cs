@@ -4,6 +4,7 @@ using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -22,6 +23,9 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
     /// <summary>This node's settings name a bucket, so topics can be tiered.</summary>
     public bool HasBucket { get; init; }
 
+    /// <summary>Null in a broker that tiers nothing.</summary>
+    public BackupsBeforeDeletion? Backups { get; init; }
+
     public static RequiredAccess RequiredAccess { get; } = RequiredAccess.Of(
         (AclOperation.AlterConfigs, AclResourceType.Topic), (AclOperation.AlterConfigs, AclResourceType.Group), (AclOperation.AlterConfigs, AclResourceType.Cluster),
         (AclOperation.Write, AclResourceType.Topic));
@@ -36,6 +40,16 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         foreach (var (index, change) in ofLoggers)
         {
             outcomes[index] = await AlterLevelsAsync(change, validateOnly, context).ConfigureAwait(false);
+        }
+
+        if (Backups is not null && SwitchedOff(wanted) is { Count: > 0 } switchedOff)
+        {
+            foreach (var (topicId, refusal) in await Backups.OfTopicsAsync([.. switchedOff.Keys], timeoutMs: 0, context.Aborted).ConfigureAwait(false))
+            {
+                outcomes[switchedOff[topicId]] = (ErrorCode.KafkaStorageError, refusal);
+            }
+
+            wanted.RemoveAll(a => outcomes[a.Index].Error != ErrorCode.None);
         }
 
         if (wanted.Count == 0)
@@ -56,6 +70,19 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 
         await local.WaitForAsync(metadata.Image.Version, context.Aborted).ConfigureAwait(false);
         return outcomes;
+    }
+
+    /// <summary>The topics that give up their records in the bucket and still allow uploads, each with its place in the request.</summary>
+    private Dictionary<Guid, int> SwitchedOff(List<Accepted> wanted)
+    {
+        var image = metadata.Image;
+        return (from accepted in wanted
+                where accepted.Change.Resource.Type == ConfigResourceType.Topic
+                let topic = image.TopicOrNull(accepted.Change.Resource.Name)
+                where topic is not null && TieringConfigs.IsOn(topic.Configs)
+                let after = accepted.Change.ApplyTo(topic.Configs)
+                where !TieringConfigs.IsOn(after) && !TieringConfigs.IsCopyDisabled(after)
+                select (topic.Id, accepted.Index)).ToDictionary();
     }
 
     // An event has the old and the new value, so it can be a thousand times larger than its part of the request. Only the audit trail counts that memory.
@@ -213,6 +240,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))
             ?? SchemaConfigs.Lacking(image, after.Keys.Where(changed.Contains))
             ?? ShareConfigs.Lacking(image, after.Where(kv => changed.Contains(kv.Key)))
+            ?? (resource.Type == ConfigResourceType.Broker ? TieringConfigs.ProblemOfBackup(image, resource, after, HasBucket) : null)
             ?? GroupConfigs.LimitProblem(resource.Type, after, changed, key => configs.BrokerInt(image, key))
             ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
                 ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Target.Length)

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -32,6 +33,9 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
 
     /// <summary>After this time the handler begins no more partitions, whatever the client's timeout is. The remaining partitions get REQUEST_TIMED_OUT.</summary>
     private static readonly TimeSpan MaxDeleting = TimeSpan.FromSeconds(5);
+
+    /// <summary>Null in a broker that tiers nothing.</summary>
+    public BackupsBeforeDeletion? Backups { get; init; }
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Topic));
 
@@ -68,6 +72,11 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
             }
         }
 
+        if (Backups is { } backups && deletions.Exists(d => NeedsBackup(d, backups)))
+        {
+            deletions = await BackUpAsync(deletions, backups, request.TimeoutMs, context).ConfigureAwait(false);
+        }
+
         var began = context.Clock.GetTimestamp();
         foreach (var together in deletions.Chunk(Together).TakeWhile(_ => context.Clock.GetElapsedTime(began) <= MaxDeleting))
         {
@@ -77,6 +86,41 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         // After the audit events, because the records are gone here whatever the followers do.
         await Task.WhenAll(deletions.Where(d => d.Answer.ErrorCode == ErrorCode.None).Select(d => WaitForFollowersAsync(d, request.TimeoutMs, context))).ConfigureAwait(false);
         return response;
+    }
+
+    // The partition refuses the deletion in a topic that is only compacted, and in a mirror's. Lost records cannot be uploaded.
+    private static bool NeedsBackup(Deletion deletion, BackupsBeforeDeletion backups) =>
+        backups.IsDue(deletion.Partition.Id.TopicId) && deletion.Partition is { Rules: not { Compact: true, Delete: false }, Mirror: null } && deletion.Partition.Log.LostBelow != deletion.Asked;
+
+    /// <returns>The deletions that may go on. The others have their errors.</returns>
+    private static async Task<List<Deletion>> BackUpAsync(List<Deletion> deletions, BackupsBeforeDeletion backups, int timeoutMs, RequestContext context)
+    {
+        var needsBackup = deletions.ToLookup(d => NeedsBackup(d, backups));
+        await Task.WhenAll(needsBackup[true].Select(d => d.Partition.WhenCommittedAsync(timeoutMs > 0 ? timeoutMs : int.MaxValue, context.Aborted).AsTask())).ConfigureAwait(false);
+        var tiered = new List<Deletion>();
+        foreach (var deletion in needsBackup[true])
+        {
+            // "Latest" is fixed now, because records that come during the upload would go without one.
+            var view = deletion.Partition.View;
+            var start = deletion.Asked.Value == -1 ? view.HighWatermark : deletion.Asked;
+            if (!view.IsLeader || start > view.HighWatermark)
+            {
+                deletion.Answer.ErrorCode = !view.IsLeader ? ErrorCode.NotLeaderOrFollower
+                    : start <= view.EpochStartOffset ? ErrorCode.LeaderNotAvailable
+                    : ErrorCode.OffsetOutOfRange;
+                continue;
+            }
+
+            tiered.Add(deletion with { Asked = start });
+        }
+
+        var problems = await backups.OfRecordsAsync(tiered.ToDictionary(d => d.Partition.Id, d => d.Asked), timeoutMs, context.Aborted).ConfigureAwait(false);
+        foreach (var deletion in tiered.Where(d => problems.ContainsKey(d.Partition.Id)))
+        {
+            deletion.Answer.ErrorCode = ErrorCode.KafkaStorageError;
+        }
+
+        return [.. needsBackup[false], .. tiered.Where(d => !problems.ContainsKey(d.Partition.Id))];
     }
 
     private static async Task WaitForFollowersAsync(Deletion deletion, int timeoutMs, RequestContext context) =>

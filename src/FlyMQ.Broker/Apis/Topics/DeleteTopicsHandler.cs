@@ -4,6 +4,7 @@ using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -23,6 +24,9 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
 
     /// <summary>Gives the time of day in ms. Null if this node has the trash of tiered topics switched off.</summary>
     public Func<long>? TrashClock { get; init; }
+
+    /// <summary>Null in a broker that tiers nothing.</summary>
+    public BackupsBeforeDeletion? Backups { get; init; }
 
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Cluster), (AclOperation.Delete, AclResourceType.Topic), (AclOperation.Describe, AclResourceType.Topic));
 
@@ -61,6 +65,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
             }
         }
 
+        await BackUpAsync(wanted, request.TimeoutMs, context.Aborted).ConfigureAwait(false);
         if (wanted.Count == 0)
         {
             return response;
@@ -101,6 +106,18 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
         {
             Name = name ?? (isKnown ? asked : null), TopicId = name is null ? topic!.Id : Guid.Empty, ErrorCode = ErrorCode.TopicAuthorizationFailed,
         };
+    }
+
+    /// <summary>Refuses the tiered topics whose records cannot be uploaded first, and takes them out of the list.</summary>
+    private async ValueTask BackUpAsync(List<DeletableTopicResult> wanted, int timeoutMs, CancellationToken cancellation)
+    {
+        var refusals = Backups is null ? [] : await Backups.OfTopicsAsync(wanted.ConvertAll(w => w.TopicId), timeoutMs, cancellation).ConfigureAwait(false);
+        foreach (var result in wanted.Where(w => refusals.ContainsKey(w.TopicId)))
+        {
+            (result.ErrorCode, result.ErrorMessage) = (ErrorCode.KafkaStorageError, refusals[result.TopicId]);
+        }
+
+        wanted.RemoveAll(w => w.ErrorCode != ErrorCode.None);
     }
 
     private async ValueTask DeleteAsync(List<DeletableTopicResult> wanted, AuditOrigin by, CancellationToken cancellation)

@@ -62,6 +62,7 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         repeat(_world.Any(4000, 100_000, 100_000), isAlwaysTiered ? () => { } : SwitchOff);
         Compacted?.Begin(repeat, stopsUploads: !isAlwaysTiered);
         repeat(600, Consume);
+        new RandomBackups(cluster).Begin(repeat, setsKey: onAtMs > 0 && _world.Chance(0.5));
     }
 
     /// <summary>The cluster is whole. All records have to reach the bucket, be read from there, and leave no garbage.</summary>

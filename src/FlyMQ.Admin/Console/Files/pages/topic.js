@@ -90,10 +90,10 @@ async function confirmRetention(name) {
 
 async function confirmPurge(name) {
   const purge = (query) => send('POST', path`topics/${name}/purge`, { query, body: {} });
-  const { records } = await purge({ dry_run: true });
+  const { records, way_back } = await purge({ dry_run: true });
   confirmDanger({
     title: `Purge ${name}?`,
-    text: `This deletes all its records, at present ${plural(records, 'record')}. The topic and its configuration stay. It cannot be undone.`,
+    text: `This deletes all its records, at present ${plural(records, 'record')}. The topic and its configuration stay. ${way_back ?? 'It cannot be undone.'}`,
     name,
     submit: 'Purge topic',
     async action() {
@@ -103,11 +103,12 @@ async function confirmPurge(name) {
   });
 }
 
-const confirmDelete = (name, hasTrash) =>
+async function confirmDelete(name, isInBucket) {
+  const preview = isInBucket && (await send('DELETE', path`topics/${name}`, { query: { dry_run: true } }));
   confirmDanger({
     title: `Delete ${name}?`,
-    text: hasTrash
-      ? 'This deletes the topic, and the offsets that groups have in it. Its uploaded records stay in the bucket for tiering.trash_hours.'
+    text: preview
+      ? `${preview.summary} The offsets that groups have in it are deleted too.`
       : 'This deletes the topic with all its records, and the offsets that groups have in it. It cannot be undone.',
     name,
     submit: 'Delete topic',
@@ -117,3 +118,4 @@ const confirmDelete = (name, hasTrash) =>
       go(['topics']);
     },
   });
+}

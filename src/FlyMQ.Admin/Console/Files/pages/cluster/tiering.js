@@ -45,7 +45,17 @@ export async function tieringTab(page) {
     update(stats, figures(tiering));
     update(problems, tiering.problems.length > 0 && h('div.padded', advice(tiering)));
   });
-  return [card(null, [stats, problems]), card('Tiered topics', topics(page)), card('Trash', trash(page))];
+  const backup = mayOnCluster('Alter') && h('div.padded', button('Back up now', backUp, { symbol: 'box-archive' }));
+  return [card(null, [stats, problems, backup]), card('Tiered topics', topics(page)), card('Trash', trash(page))];
+}
+
+async function backUp() {
+  /** @type {{topics: number, left_out_topics: number, left_out: Array<{name: string}>}} */
+  const { topics, left_out_topics, left_out } = await send('POST', 'tiering/backup');
+  const names = left_out.slice(0, 5).map(({ name }) => name);
+  const more = left_out_topics > names.length ? ` and ${count(left_out_topics - names.length)} more` : '';
+  const lacks = names.length > 0 ? `. The backup lacks ${names.join(', ')}${more}.` : '';
+  toast(`Backed up ${plural(topics, 'topic')}${lacks}`, lacks ? 'warn' : 'good');
 }
 
 /** @param {Tiering} tiering */
@@ -80,7 +90,12 @@ const topics = (page) =>
     address: 'topics',
     fixed: { tiered: true },
     render: (/** @type {TieredTopic[]} */ items) => table(TOPIC_COLUMNS, items),
-    whenEmpty: () => empty('layer-group', 'No tiered topic', 'Set remote.storage.enable=true for a topic.'),
+    whenEmpty: () =>
+      empty(
+        'layer-group',
+        'No tiered topic',
+        'Set remote.storage.enable=true for a topic, or backup.enable=true for the cluster.',
+      ),
   }).content;
 
 /** @type {Array<{title: string, kind?: 'number'|'grow'|'actions', isOptional?: boolean, cell: (topic: DeletedTopic) => unknown}>} */

@@ -1,0 +1,66 @@
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions;
+using FlyMQ.Records;
+
+namespace FlyMQ.Tiering.Backups;
+
+/// <summary>A leader's answer to the requests for a backup of its partition, in one epoch. The upkeep's round owns it.</summary>
+internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
+{
+    // Later requests wait for this one. Otherwise a stream of them would leave all unanswered.
+    private long _askedAt;
+    private long _seenAt;
+    private Offset? _goal;
+
+    /// <summary>The records below it are due, whatever the lags allow.</summary>
+    public Offset Goal => _goal ?? Offset.Zero;
+
+    /// <summary>A request waits for this leader.</summary>
+    public bool IsAsked => _askedAt != 0;
+
+    /// <returns>True if a request has come since the last call.</returns>
+    public bool Follow(TierImage? tiers)
+    {
+        var state = log.Pointer.Backup;
+        if (_askedAt <= state.DoneFor || log.Config.IsCopyDisabled)
+        {
+            _askedAt = state.IsAsked && !log.Config.IsCopyDisabled ? state.AskedAt : 0;
+            _goal = null;
+        }
+
+        // The savepoint of that catalog must not lie beyond the goal, so the high watermark is read after it.
+        if (IsAsked && _goal is null && tiers is { Stranger: null } && tiers.Catalog?.Version >= _askedAt)
+        {
+            var view = log.Partition.View;
+            _goal = Offset.Max(view.HighWatermark, view.EpochStartOffset);
+        }
+
+        var isNew = IsAsked && state.AskedAt > _seenAt;
+        _seenAt = state.AskedAt;
+        return isNew;
+    }
+
+    /// <param name="next">The first offset that is neither uploaded nor deleted.</param>
+    /// <returns>Null if the quorum knows all.</returns>
+    public BackupReport? Report(ClusterImage image, ReadView view, Offset next, bool hasUploadFailed)
+    {
+        var id = log.Partition.Id;
+        if (_goal is not { } goal || image.PointerOrNull(id) is not { } pointer || pointer.Backup.DoneFor >= _askedAt)
+        {
+            return null;
+        }
+
+        if (next >= goal)
+        {
+            return new BackupReport(id, epoch, _askedAt, BackupHoldup.None);
+        }
+
+        var holdup =
+            log.Partition.Log.FenceReason is not null ? BackupHoldup.Log
+            : next < view.LastStableOffset ? (hasUploadFailed ? BackupHoldup.Bucket : BackupHoldup.None)
+            : next < view.HighWatermark ? BackupHoldup.Transaction
+            : BackupHoldup.Replicas;
+        return holdup == pointer.Backup.Holdup ? null : new BackupReport(id, epoch, DoneFor: 0, holdup);
+    }
+}
