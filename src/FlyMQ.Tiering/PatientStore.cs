@@ -2,7 +2,7 @@ namespace FlyMQ.Tiering;
 
 /// <summary>Repeats a call without an answer. Work of many calls would otherwise never end on a flaky store.</summary>
 /// <param name="pauseAsync">Hears of a failure and of the attempt's number from 1, and waits before the next.</param>
-internal class PatientStore(IObjectStore store, int attempts, Func<ObjectStoreException, int, Task> pauseAsync)
+internal sealed class PatientStore(IObjectStore store, int attempts, Func<ObjectStoreException, int, Task> pauseAsync)
     : IObjectStore
 {
     public Task<int> GetAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellation) =>
@@ -22,7 +22,7 @@ internal class PatientStore(IObjectStore store, int attempts, Func<ObjectStoreEx
 
     public void Dispose() => store.Dispose();
 
-    protected virtual Task ChangeAsync(Func<Task> change) =>
+    private Task ChangeAsync(Func<Task> change) =>
         RepeatAsync(async () =>
         {
             await change().ConfigureAwait(false);

@@ -20,7 +20,7 @@ internal sealed record TieringOptions
     /// <summary>The time between two sweeps, which delete the objects that nobody needs.</summary>
     public long SweepIntervalMs { get; init; } = 3_600_000;
 
-    /// <summary>How long a deleted topic can be restored. With 0 the next sweep deletes its objects.</summary>
+    /// <summary>How long catalogs stay with all that they name, and deleted topics. With 0 the next sweep deletes them.</summary>
     public long TrashMs { get; init; } = 24 * 3_600_000;
 
     /// <summary>The time between two rounds of a node's upkeep. Each joins its commits into one command.</summary>

@@ -8,7 +8,7 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
 using FlyMQ.Tiering;
-using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Backups;
 using FlyMQ.Tiering.Holding;
 using FlyMQ.Tiering.Restoring;
 
@@ -22,43 +22,82 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
     /// <summary>Takes the deleted topic even if a tiered one has its name now.</summary>
     public bool PrefersDeleted { get; init; }
 
+    /// <summary>Tells topics of one name apart.</summary>
+    public Guid? TopicId { get; init; }
+
+    public RestoreWish Wish { get; init; } = new();
+
     /// <summary>Restores the topic, and records that in the audit trail. The caller has checked the right.</summary>
+    /// <param name="tiers">Null while the cluster tiers no topic.</param>
     /// <exception cref="RestoreException"/>
     /// <exception cref="ObjectStoreException"/>
     public async Task<RestoredTopic> RunAsync(
         IMetadataQuorum metadata,
         TierSettings settings,
+        NodeTiers? tiers,
         IAuditTrail audit,
         AuditOrigin by,
         CancellationToken cancellation
     )
     {
         RequireNewTopic(metadata.Image);
-        using var store = settings.NewStore?.Invoke()
-            ?? throw Bad("This node's settings name no bucket (tiering.url).");
-        var keys = new ObjectKeys(settings.Prefix, metadata.Image.ClusterId);
-        var own = new Bucket(() => store, keys, () => metadata.Image, cancellation);
-        var other = From is null
-            ? null
-            : await RestoreSource.OpenAsync(store, settings.Address, From, cancellation).ConfigureAwait(false);
-        // The sweep may delete what this cluster's own catalog names, so its image counts.
-        other = other?.Bucket.Keys.Root == keys.Root ? null : other;
-        var bucket = other?.Bucket ?? own;
-        var (source, deletedAtMs) = Find(other?.Catalog ?? metadata.Image);
-        var (configs, rules, knowsInherited) = SettingsOf(other?.Catalog, source, metadata.Image, settings);
+        var hasHistory = MetadataVersions.Of(metadata.Image) >= MetadataVersions.Backups;
+        var notes =
+            hasHistory && From is null && tiers is not null
+                ? await BackUpAsync(tiers, cancellation).ConfigureAwait(false)
+                : [];
+        using var origin = await RestoreOrigin.OpenAsync(metadata, settings, From, cancellation).ConfigureAwait(false);
+        var (history, latest) = (origin.History, origin.Latest);
+        var chosen = Wish.AtMs is { } atMs
+            ? await history.AtAsync(atMs, image => FindOrNull(image) is { } found ? [found] : []).ConfigureAwait(false)
+            : latest;
+        var source = Find(chosen, latest, notes);
+        var (configs, rules, knowsInherited) = SettingsOf(
+            origin.IsOwn && Wish.AtMs is null ? null : chosen.Image,
+            source,
+            metadata.Image,
+            settings
+        );
         var topic = Place(metadata.Image, source) with { Configs = configs };
+
+        var plan = new RestorePlan(history, chosen, latest, [source]);
+        await plan.MakeAsync(Wish with { TakesAllRecords = Wish.TakesAllRecords || !hasHistory }, groupsTopic: null)
+            .ConfigureAwait(false);
+        List<RestorePoint> points = [.. (await plan.DescribeAsync(_ => rules).ConfigureAwait(false))[source.Name]];
+        var held = HeldRecordsOf(points, rules, metadata.Image);
+        if (plan.WritesObjects && tiers?.Stoppage is { } stoppage)
+        {
+            throw Bad($"This restore has to write to the bucket. {stoppage}");
+        }
+
+        var version = metadata.Image.Version;
+        var planned = IsDryRun
+            ? source
+            : (
+                await plan.WriteAsync(origin.Own, () => new(version, Guid.NewGuid()), settings.Options)
+                    .ConfigureAwait(false)
+            )[0];
+        // A pointer that is looked up later is the best one, unless it could bring a part of a transaction.
+        var isLookedUp =
+            origin.IsOwn
+            && Wish.AtMs is null
+            && plan.Consistent is null
+            && planned.Pointers.SequenceEqual(source.Pointers);
         var command = new RestoreTopic(
             Guid.NewGuid(),
             topic,
-            new TierSource(other is null ? TierSource.Here : bucket.Keys.Root, source.Id)
+            new(origin.IsOwn ? TierSource.Here : history.Bucket.Keys.Root, source.Id)
         )
         {
-            Foreign = other is null ? null : source,
-            ForeignVersion = other?.Catalog.Version ?? 0,
+            Foreign = isLookedUp ? null : planned,
+            ForeignVersion = origin.IsOwn ? 0 : latest.Image.Version,
+            ReliesOn =
+                isLookedUp ? 0
+                : origin.IsOwn ? plan.OldestVersion
+                : plan.WritesObjects ? version
+                : 0,
         };
-        var points = await RestorePoint.OfAsync(bucket, [source], _ => rules).ConfigureAwait(false);
-        var held = HeldRecordsOf(points[source.Name], rules, metadata.Image);
-        var address = settings.Address.Of(bucket.Keys.Root);
+        var address = settings.Address.Of(history.Bucket.Keys.Root);
         var result = IsDryRun
             ? MetadataStateMachine.Apply(metadata.Image, command with { Limits = metadata.Limits }).Result
             : await new AuditedChanges(metadata, audit)
@@ -66,10 +105,17 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
                 .ConfigureAwait(false);
         return result.OutcomeOf(0) is (not ErrorCode.None and var error, var message)
             ? throw new RestoreException(error, message ?? "")
-            : new RestoredTopic(address, deletedAtMs, topic.Assignments[0].Length, [.. points[source.Name]])
+            : new RestoredTopic(
+                address,
+                chosen.Image.Tiers?.Trash.Find(source.Id)?.DeletedAtMs,
+                topic.Assignments[0].Length,
+                points
+            )
             {
                 HeldRecords = held,
                 KnowsInherited = knowsInherited,
+                AtMs = Wish.AtMs is null ? null : chosen.WrittenAtMs,
+                Notes = [.. notes.Concat(history.Notes).Distinct()],
             };
     }
 
@@ -105,6 +151,11 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
     private void RequireNewTopic(ClusterImage image)
     {
         var problem = MetadataVersions.Lacking(image, MetadataVersions.Tiering, "A restore")
+            ?? (
+                Wish.AtMs is null
+                    ? null
+                    : MetadataVersions.Lacking(image, MetadataVersions.Backups, "A restore to a time")
+            )
             ?? TopicNames.Problem(NewName)
             ?? InternalTopics.ProblemOfName(NewName)
             ?? (NewName == TopicNames.ConsumerOffsets ? $"Topic '{NewName}' is one of the brokers' own." : null);
@@ -122,20 +173,72 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         }
     }
 
-    // Clients create a deleted topic again within moments, so the trash comes before a topic that is not tiered.
-    private (TopicImage Topic, long? DeletedAtMs) Find(ClusterImage source) =>
-        (source.TopicOrNull(Name), source.Tiers?.Trash.Topics.LastOrDefault(each => each.Topic.Name == Name)) switch
+    /// <summary>A topic that still exists may have records of the wanted time only on its disks.</summary>
+    /// <returns>Notes on those that stay there.</returns>
+    private async Task<List<string>> BackUpAsync(NodeTiers tiers, CancellationToken cancellation)
+    {
+        var partitions = Backup.PartitionsOf([PrefersDeleted ? null : tiers.Parts.Image().TopicOrNull(Name)]);
+        if (partitions.Count == 0)
         {
-            ({ Pointers.IsEmpty: false } live, _) when !PrefersDeleted => (live, null),
-            (_, { } deleted) => (deleted.Topic, deleted.DeletedAtMs),
-            ({ Pointers.IsEmpty: true }, _) => throw Bad(
-                $"The topic {Name} is not tiered, so the bucket has none of its records."
-            ),
-            _ => throw new RestoreException(
+            return [];
+        }
+
+        var problems = await new Backup(tiers)
+            .RunAsync(partitions, tiers.Parts.Options.DeletionWaitMs, cancellation)
+            .ConfigureAwait(false);
+        return
+        [
+            .. problems.Values.Select(problem => $"The newest records of {Name} may be missing. {problem.Sentence}"),
+        ];
+    }
+
+    // Clients create a deleted topic again within moments, so the trash comes before a topic that is not tiered.
+    private TopicImage? FindOrNull(ClusterImage source)
+    {
+        TopicImage[] live =
+            source.TopicOrNull(Name) is { Pointers.IsEmpty: false } tiered && !PrefersDeleted ? [tiered] : [];
+        var deleted = (source.Tiers?.Trash.Topics ?? [])
+            .Select(entry => entry.Topic)
+            .Where(topic => topic.Name == Name);
+        return deleted.Concat(live).LastOrDefault(topic => (TopicId ?? topic.Id) == topic.Id);
+    }
+
+    private TopicImage Find(LoadedCatalog chosen, LoadedCatalog latest, List<string> notes)
+    {
+        var when = Wish.AtMs is null ? "" : $" at {CatalogHistory.TextOf(chosen.WrittenAtMs)}";
+        var earlier = Wish.AtMs is null ? " --at TIME restores an earlier state." : "";
+        var which =
+            $"{(PrefersDeleted ? "deleted " : "")}topic {Name}{(TopicId is { } id ? $" with the id {KafkaUuid.ToText(id)}" : "")}";
+        var source = FindOrNull(chosen.Image)
+            ?? throw (
+                chosen.Image.TopicOrNull(Name) is { Pointers.IsEmpty: true }
+                    ? Bad($"The topic {Name} is not tiered{when}, so the bucket has none of its records.{earlier}")
+                    : new RestoreException(
+                        ErrorCode.UnknownTopicOrPartition,
+                        $"The source has no {which}{when}. Only tiered topics go to the trash, for tiering.trash_hours.{earlier}"
+                    )
+            );
+        if (latest.HasGivenUp(source.Id))
+        {
+            throw new RestoreException(
                 ErrorCode.UnknownTopicOrPartition,
-                $"The source has no {(PrefersDeleted ? "deleted " : "")}topic {Name}. Only tiered topics go to the trash, for tiering.trash_hours."
-            ),
-        };
+                $"The topic {Name}{when} was deleted, and has left the trash."
+            );
+        }
+
+        notes.AddRange(
+            from entry in chosen.Image.Tiers?.Trash.Topics ?? []
+            where TopicId is null && entry.Topic.Name == Name && entry.Topic.Id != source.Id
+            select $"Another topic {Name} was deleted at {CatalogHistory.TextOf(entry.DeletedAtMs)}. "
+                + $"--id={KafkaUuid.ToText(entry.Topic.Id)} restores that one."
+        );
+        if (Wish.AtMs is null && source.Pointers.Any(pointer => pointer is { HasRecords: false, Start.Value: > 0 }))
+        {
+            notes.Add($"Records of {Name} have been deleted.{earlier}");
+        }
+
+        return source;
+    }
 
     private NewTopic Place(ClusterImage image, TopicImage source)
     {
@@ -160,4 +263,10 @@ internal sealed record RestoredTopic(string Source, long? DeletedAtMs, int Repli
 
     /// <summary>The source has kept its <see cref="InheritedConfigs"/>.</summary>
     public bool KnowsInherited { get; init; }
+
+    /// <summary>The time of the catalog that a restore to a time has used.</summary>
+    public long? AtMs { get; init; }
+
+    /// <inheritdoc cref="CatalogHistory.Notes"/>
+    public IReadOnlyList<string> Notes { get; init; } = [];
 }

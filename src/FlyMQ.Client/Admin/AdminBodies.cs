@@ -21,6 +21,7 @@ namespace FlyMQ.Client.Admin;
 [JsonSerializable(typeof(ChangeSchemaSettings))]
 [JsonSerializable(typeof(RestoreRequest))]
 [JsonSerializable(typeof(RestoreResult))]
+[JsonSerializable(typeof(Page<RestoreTime>))]
 [JsonSerializable(typeof(HoldElection))]
 [JsonSerializable(typeof(ElectionResult))]
 [JsonSerializable(typeof(Page<LogLevelInfo>))]

@@ -5,8 +5,21 @@ namespace FlyMQ.Client.Admin;
 /// <param name="From">Another cluster in the configured bucket, such as <c>s3://BUCKET/PREFIX/CLUSTER_ID</c>. Null for this cluster.</param>
 /// <param name="As">The new topic's name. Null for the same.</param>
 /// <param name="Deleted">Takes the deleted topic even if a tiered one has its name now.</param>
+/// <param name="At">A time or an age. The topic comes back as the last catalog until then has seen it.</param>
+/// <param name="Id">The source topic's, if several have its name.</param>
+/// <param name="AllRecords">Also the newest records, even if a transaction then comes back in part.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record RestoreRequest(string? From = null, string? As = null, bool Deleted = false);
+internal sealed record RestoreRequest(
+    string? From = null,
+    string? As = null,
+    bool Deleted = false,
+    string? At = null,
+    string? Id = null,
+    bool AllRecords = false
+);
+
+/// <summary>The time of a catalog in the bucket, by the store's clock.</summary>
+internal sealed record RestoreTime(DateTimeOffset Time);
 
 /// <param name="Name">The new topic's.</param>
 /// <param name="Source">The folder of the source cluster in the bucket.</param>
@@ -20,6 +33,12 @@ internal sealed record RestoreResult(
     IReadOnlyList<RestoredPartition> Partitions
 )
 {
+    /// <summary>The time of the catalog that was used. Null unless a time was asked for.</summary>
+    public long? AtMs { get; init; }
+
+    /// <summary>What was left out or replaced, and why.</summary>
+    public IReadOnlyList<string>? Notes { get; init; }
+
     /// <inheritdoc cref="TopicInfo.HeldRecords"/>
     public long? HeldRecords { get; init; }
 
@@ -35,4 +54,8 @@ internal sealed record RestoredPartition(
     long EndOffset,
     long? CompleteUpToMs,
     string? Problem
-);
+)
+{
+    /// <summary>The later offsets that are left out to keep transactions whole.</summary>
+    public long LeftOut { get; init; }
+}

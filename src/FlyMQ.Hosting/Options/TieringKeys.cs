@@ -66,7 +66,7 @@ internal static class TieringKeys
         "trash_hours",
         Long(0, YearMs / HourMs),
         Defaults.TrashMs / HourMs,
-        "How long a deleted topic's records stay in the bucket, so that it can be restored. With 0 they go with the next sweep, also those of topics that were deleted earlier."
+        "How long the bucket keeps deleted, purged, expired and compacted records, so that any minute of that time can be restored. With 0 they go with the next sweep, also those that were deleted earlier."
     );
 
     public static TieringOptions Read(OptionValues values) =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using FlyMQ.Broker.Topics;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
@@ -17,8 +18,8 @@ using FlyMQ.Tiering.Restoring;
 namespace FlyMQ.Hosting.Running;
 
 /// <summary>
-/// Fills one empty data folder from another cluster's newest catalog. It gives the cluster a new id, so the source's
-/// objects are only ever read. No record is downloaded: partitions read them where they are.
+/// Fills one empty data folder from a catalog of another cluster. It gives the cluster a new id, so the source's objects
+/// are only ever read. Partitions read their records where they are.
 /// </summary>
 internal sealed class ClusterRestore
 {
@@ -33,6 +34,14 @@ internal sealed class ClusterRestore
         (_options, _quorum, _files) = (options, quorum, files);
 
     public required RestoreSource Source { get; init; }
+
+    /// <summary>The catalog that is restored.</summary>
+    public required LoadedCatalog Chosen { get; init; }
+
+    public required RestorePlan Plan { private get; init; }
+
+    /// <summary>Gets the objects of the partitions that end at a savepoint.</summary>
+    public required IObjectStore Store { private get; init; }
 
     /// <summary>The new cluster's first image, without its id and users.</summary>
     public required ClusterImage Preview { get; init; }
@@ -53,6 +62,7 @@ internal sealed class ClusterRestore
         BrokerOptions options,
         IObjectStore store,
         string address,
+        RestoreWish wish,
         IFiles files,
         CancellationToken cancellation
     )
@@ -70,10 +80,20 @@ internal sealed class ClusterRestore
 
         RequireEmpty(options, files);
         var source = await RestoreSource.OpenAsync(store, options.Bucket.Address, address, cancellation);
-        var topics = source.Catalog.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal);
+        var chosen = wish.AtMs is { } atMs
+            ? await source.History.AtAsync(atMs, image => image.Topics.Values)
+            : source.Newest;
+        chosen = WithoutGivenUp(chosen, source);
+        var plan = new RestorePlan(
+            source.History,
+            chosen,
+            source.Newest,
+            [.. chosen.Image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)]
+        );
+        await plan.MakeAsync(wish, TopicNames.ConsumerOffsets);
         var configs = new ConfigResolver(quorum.NodeId, options.KafkaBrokerConfigs);
         var preview = new RestoredImage(Guid.Empty, [], quorum.VoterIds, quorum.NodeId) { Configs = configs }.From(
-            source.Catalog,
+            chosen.Image,
             source.Bucket.Keys.Root,
             []
         );
@@ -82,9 +102,16 @@ internal sealed class ClusterRestore
         {
             Preview = preview,
             Source = source,
-            Users = UsersOf(source, options.Tiering.CatalogSecret),
-            Groups = new RestoredGroups(source.Catalog, await source.GroupsAsync()),
-            Points = await RestorePoint.OfAsync(source.Bucket, topics, topic =>
+            Chosen = chosen,
+            Plan = plan,
+            Store = store,
+            Users = UsersOf(
+                source.History.Listed[chosen.Place].Id,
+                chosen.Content.SealedUsers,
+                options.Tiering.CatalogSecret
+            ),
+            Groups = new RestoredGroups(chosen.Image, await plan.GroupsAsync(wish)),
+            Points = await plan.DescribeAsync(topic =>
                 HeldRules.Of(configs, preview, preview.Topics[topic.Name], nowMs)
             ),
         };
@@ -106,6 +133,8 @@ internal sealed class ClusterRestore
     public async Task<(Guid ClusterId, AdminUser? Admin)> WriteAsync(TimeProvider time)
     {
         RequireEmpty(_options, _files);
+        var clusterId = Guid.NewGuid();
+        var catalog = await WriteObjectsAsync(clusterId);
         var (folder, mark) = (_options.DataDir, Path.Combine(_options.DataDir, UnfinishedFile));
         AtomicFile.Write(_files, mark, []);
         foreach (var path in PathsOf(_options))
@@ -116,10 +145,10 @@ internal sealed class ClusterRestore
 
         _files.SyncFolder(folder);
         var admin = Users is null or [] ? AdminUser.Create(folder, _options.AdminPassword) : null;
-        var image = new RestoredImage(Guid.NewGuid(), [.. RandomNumberGenerator.GetBytes(32)], Nodes, _quorum.NodeId)
+        var image = new RestoredImage(clusterId, [.. RandomNumberGenerator.GetBytes(32)], Nodes, _quorum.NodeId)
         {
             Configs = new ConfigResolver(_quorum.NodeId, _options.KafkaBrokerConfigs),
-        }.From(Source.Catalog, Source.Bucket.Keys.Root, admin is null ? Users!.Value : [admin.User]);
+        }.From(catalog, Source.Bucket.Keys.Root, admin is null ? Users!.Value : [admin.User]);
         await Groups.WriteAsync(_files, _options.State.Limit(_options.Storage), image, time);
         RestoredMetadata.Write(_quorum, image);
         FolderIdentity.WriteNew(_files, folder, _quorum.NodeId, image);
@@ -129,6 +158,37 @@ internal sealed class ClusterRestore
     }
 
     private static RestoreException Refused(string message) => new(ErrorCode.InvalidRequest, message);
+
+    private static ClusterImage With(ClusterImage image, List<TopicImage> topics) =>
+        image with
+        {
+            Topics = image.Topics.SetItems(topics.Select(topic => KeyValuePair.Create(topic.Name, topic))),
+            TopicsById = image.TopicsById.SetItems(topics.Select(topic => KeyValuePair.Create(topic.Id, topic))),
+        };
+
+    /// <summary>Empties the topics that were deleted after the catalog, and whose objects the source has given up.</summary>
+    private static LoadedCatalog WithoutGivenUp(LoadedCatalog chosen, RestoreSource source)
+    {
+        List<TopicImage> emptied =
+        [
+            .. from topic in chosen.Image.Topics.Values
+            where source.Newest.HasGivenUp(topic.Id)
+            select topic with
+            {
+                Pointers = [.. topic.Pointers.Select(pointer => new TierPointer(0, 0) { Start = pointer.Next })],
+            },
+        ];
+        source.History.Notes.AddRange(
+            emptied.Select(topic => $"{topic.Name} comes back empty, because it has left the trash since.")
+        );
+        var ends = chosen.Content.Savepoint.Ends.RemoveAll(end => source.Newest.HasGivenUp(end.Id.TopicId));
+        var savepoint = chosen.Content.Savepoint with { Ends = ends };
+        return new(
+            chosen.Place,
+            chosen.WrittenAtMs,
+            new(With(chosen.Image, emptied), chosen.Content.SealedUsers, savepoint)
+        );
+    }
 
     /// <summary>All that a restore writes, but for its mark and admin's password.</summary>
     private static string[] PathsOf(BrokerOptions options)
@@ -157,12 +217,26 @@ internal sealed class ClusterRestore
         }
     }
 
-    private static ImmutableArray<UserImage>? UsersOf(RestoreSource source, CatalogSecret? secret) =>
-        source.SealedUsers.IsEmpty || secret is null
+    private static ImmutableArray<UserImage>? UsersOf(
+        ObjectId catalog,
+        ImmutableArray<byte> sealedUsers,
+        CatalogSecret? secret
+    ) =>
+        sealedUsers.IsEmpty || secret is null
             ? null
-            : secret.TryOpen(source.Id, source.SealedUsers.AsSpan())
+            : secret.TryOpen(catalog, sealedUsers.AsSpan())
                 ?? throw Refused(
                     "The catalog's users were encrypted with another tiering.catalog_secret. "
                         + "Give that one, or none to restore without users."
                 );
+
+    /// <returns>The catalog's image with the planned pointers. It skips the versions and producer ids of later catalogs.</returns>
+    private async Task<ClusterImage> WriteObjectsAsync(Guid clusterId)
+    {
+        var (version, producerId) = (Source.Newest.Image.Version, Source.Newest.Image.NextProducerId);
+        var keys = new ObjectKeys(_options.Bucket.Address.Prefix, clusterId);
+        var target = new Bucket(() => Store, keys, static () => ClusterImage.Empty, CancellationToken.None);
+        var topics = await Plan.WriteAsync(target, () => new(version, Guid.NewGuid()), _options.Tiering);
+        return With(Chosen.Image, topics) with { Version = version, NextProducerId = producerId };
+    }
 }

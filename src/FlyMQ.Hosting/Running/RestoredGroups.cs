@@ -24,7 +24,7 @@ internal sealed class RestoredGroups
 
     private readonly List<(int Shard, SavedGroup Group)> _groups;
 
-    /// <summary>Leaves out the offsets of topics that the catalog lacks, and lowers others to their partition's end.</summary>
+    /// <summary>Leaves out the offsets of topics that the catalog lacks.</summary>
     public RestoredGroups(ClusterImage catalog, Dictionary<int, ImmutableArray<SavedGroup>> saved)
     {
         var shards = catalog.TopicOrNull(TopicNames.ConsumerOffsets)?.Partitions.Length ?? 0;
@@ -36,7 +36,7 @@ internal sealed class RestoredGroups
             from whole in shard.Value
             let known = whole.Offsets.RemoveAll(offset => catalog.PartitionOrNull(offset.Partition) is null)
             where !known.IsEmpty
-            select (shard.Key, whole with { Offsets = ImmutableArray.CreateRange(known, Clamp, catalog) }),
+            select (shard.Key, whole with { Offsets = known }),
         ];
     }
 
@@ -57,7 +57,12 @@ internal sealed class RestoredGroups
 
         var (topic, nowMs) = (image.Topics[TopicNames.ConsumerOffsets], time.GetUtcNow().ToUnixTimeMilliseconds());
         var config = LogConfig.Default with { Delete = false, MayUseReserve = true };
-        var shards = _groups.GroupBy(each => new TopicIdPartition(topic.Id, each.Shard), each => each.Group).ToList();
+        var shards = _groups
+            .GroupBy(
+                each => new TopicIdPartition(topic.Id, each.Shard),
+                each => each.Group with { Offsets = ImmutableArray.CreateRange(each.Group.Offsets, Clamp, image) }
+            )
+            .ToList();
         await using var store = LogStore.Open(files, options, _ => config, time, NullLogger.Instance);
         await store.CreateAsync(topic.Name, [.. shards.Select(shard => shard.Key)], config);
         foreach (var shard in shards)
@@ -83,10 +88,10 @@ internal sealed class RestoredGroups
     }
 
     // New records take the offsets of the lost ones, and a group beyond the end would skip them.
-    private static SavedOffset Clamp(SavedOffset saved, ClusterImage catalog) =>
+    private static SavedOffset Clamp(SavedOffset saved, ClusterImage image) =>
         saved with
         {
-            Offset = Math.Min(saved.Offset, catalog.PointerOrNull(saved.Partition)?.Next.Value ?? 0),
+            Offset = Math.Min(saved.Offset, image.PointerOrNull(saved.Partition)?.Next.Value ?? 0),
         };
 
     // Commits count as new, or a restore after a week would find them expired.

@@ -14,13 +14,19 @@ namespace FlyMQ.Metadata.Tiers;
 internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) : MetadataCommand(Id)
 {
     /// <summary>
-    /// The source as another cluster's catalog has it. Null for a topic of this cluster, which is looked up when the
+    /// The source as a catalog has it, or as the restore has cut it. If it is null, the source is looked up when the
     /// command is applied: a sweep may delete what an earlier image has named.
     /// </summary>
     public TopicImage? Foreign { get; init; }
 
     /// <summary>The version of that catalog.</summary>
     public long ForeignVersion { get; init; }
+
+    /// <summary>
+    /// The oldest image version whose objects in this cluster's folder <see cref="Foreign"/> needs; 0 if it needs none.
+    /// It needs <see cref="MetadataVersions.Backups"/>.
+    /// </summary>
+    public long ReliesOn { get; init; }
 
     internal override CommandType Type => CommandType.RestoreTopic;
 
@@ -33,6 +39,11 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
             writer.Int(ForeignVersion);
             writer.Struct(Foreign, Structures.Topic);
         }
+
+        if (ReliesOn != 0)
+        {
+            writer.Int(ReliesOn);
+        }
     }
 
     internal static RestoreTopic Read(Guid id, ref MetadataReader reader) =>
@@ -40,6 +51,7 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
         {
             ForeignVersion = reader.Int(),
             Foreign = reader.AtEnd ? null : reader.Struct(Structures.ReadTopic),
+            ReliesOn = reader.Int(),
         };
 
     internal override CommandResult Apply(ImageEdit edit)
@@ -53,6 +65,18 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
             return new CommandResult(
                 ErrorCode.UnknownTopicOrPartition,
                 "The topic to restore has changed meanwhile, or has left the trash."
+            );
+        }
+
+        if (
+            ReliesOn != 0
+            && edit.Image.Tiers is { } tiers
+            && (ReliesOn < tiers.KeptFrom || IsGivenUp(edit.Image, tiers))
+        )
+        {
+            return new CommandResult(
+                ErrorCode.UnknownTopicOrPartition,
+                "The time to restore has left the bucket meanwhile, or the topic its trash. Try again."
             );
         }
 
@@ -80,14 +104,29 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
                 Partitions = [.. created.Partitions.Zip(source.Partitions, (fresh, former) => fresh.After(former))],
                 Pointers =
                 [
-                    .. source.Pointers.Select(pointer =>
-                        RetentionHold.On(pointer.RestoredFrom(Source, version), edit.Image)
-                    ),
+                    .. source.Pointers.Select(pointer => RetentionHold.On(Restored(pointer, version), edit.Image)),
                 ],
             }
         );
         return CommandResult.Ok with { Items = [item] };
     }
+
+    private bool IsGivenUp(ClusterImage image, TierImage tiers) =>
+        Source.Root == TierSource.Here
+        && image.PointerOrNull(new(Source.TopicId, 0)) is null
+        && tiers.GivenUp.Any(topic => topic.Id == Source.TopicId);
+
+    // A restore writes only in this cluster's folder, also when it cuts another cluster's partition.
+    private TierPointer Restored(TierPointer pointer, long version) =>
+        pointer.RestoredFrom(Source, version) is var restored
+        && restored.HasRecords
+        && ReliesOn != 0
+        && Source.Root != TierSource.Here
+            ? restored with
+            {
+                Sources = [Source with { Root = TierSource.Here }, .. restored.Sources],
+            }
+            : restored;
 }
 
 /// <summary>Restored partitions have their own copies of all that they need. It needs <see cref="MetadataVersions.Tiering"/>.</summary>

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using FlyMQ.Files;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
+using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 using FlyMQ.Tiering;
@@ -10,9 +10,27 @@ using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Server.Commands;
 
+/// <summary>The arguments of <c>flymq restore</c>.</summary>
+internal sealed record RestoreArguments
+{
+    public string From { get; init; } = "";
+
+    /// <summary>A time or an age; null for all that the bucket has.</summary>
+    public string? At { get; init; }
+
+    public bool TakesAllRecords { get; init; }
+
+    public bool ListsTimes { get; init; }
+
+    public bool IsDryRun { get; init; }
+}
+
 /// <summary><c>flymq restore --from URL</c>.</summary>
 internal static class RestoreCommand
 {
+    /// <summary>A restore makes calls for each partition, and one slow answer must not end it.</summary>
+    private const int Attempts = 4;
+
     /// <param name="withOptions">Loads the configuration, and calls the function if it is good. Returns the exit code.</param>
     public static Command Create(
         CommandOutput output,
@@ -25,6 +43,20 @@ internal static class RestoreCommand
             HelpName = "URL/CLUSTER_ID",
             Required = true,
         };
+        var at = new Option<string?>("--at")
+        {
+            Description = "As the cluster was then: a time like 2026-01-01T09:30:00Z, or an age like 90m.",
+            HelpName = "time",
+        };
+        var times = new Option<bool>("--list-times")
+        {
+            Description = "Lists the times that --at can give, and changes nothing.",
+        };
+        var all = new Option<bool>("--all-records")
+        {
+            Description =
+                "Takes the newest records and offsets too. A transaction may then come back in part, and a group skip work.",
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Says what would come back, and changes nothing." };
         var command = new Command(
             "restore",
@@ -32,6 +64,9 @@ internal static class RestoreCommand
         )
         {
             from,
+            at,
+            times,
+            all,
             dryRun,
         };
         command.TreatUnmatchedTokensAsErrors = false;
@@ -44,12 +79,20 @@ internal static class RestoreCommand
                 }
 
                 var errors = TextWriter.Synchronized(output.Error);
-                using var store = new PatientReads(Stores.Open(options, output.Time), failure =>
+                using var store = new PatientStore(Stores.Open(options, output.Time), Attempts, (failure, _) =>
                 {
                     errors.WriteLine($"warning: {failure.Message} It is tried again.");
                     return Task.Delay(TimeSpan.FromSeconds(1), output.Time);
                 });
-                return await RunAsync(options, store, parsed.GetRequiredValue(from), parsed.GetValue(dryRun), output);
+                var arguments = new RestoreArguments
+                {
+                    From = parsed.GetRequiredValue(from),
+                    At = parsed.GetValue(at),
+                    TakesAllRecords = parsed.GetValue(all),
+                    ListsTimes = parsed.GetValue(times),
+                    IsDryRun = parsed.GetValue(dryRun),
+                };
+                return await RunAsync(options, store, arguments, output);
             }));
         return command;
     }
@@ -57,23 +100,47 @@ internal static class RestoreCommand
     public static async Task<int> RunAsync(
         BrokerOptions options,
         IObjectStore store,
-        string from,
-        bool isDryRun,
+        RestoreArguments arguments,
         CommandOutput output
     )
     {
+        var at = arguments.At is { } text ? WrittenTime.Read(text, output.Time.GetUtcNow()) : null;
+        if (at is null && arguments.At is not null)
+        {
+            output.Error.WriteLine(
+                $"flymq: --at does not accept {arguments.At}. Give a time like 2026-01-01T09:30:00Z, or an age like 90m."
+            );
+            return CommandLine.BadConfiguration;
+        }
+
         try
         {
+            if (arguments.ListsTimes)
+            {
+                var source = await RestoreSource.OpenAsync(
+                    store,
+                    options.Bucket.Address,
+                    arguments.From,
+                    CancellationToken.None
+                );
+                output.Out.WriteLine(
+                    string.Join('\n', source.History.Listed.Select(each => CatalogHistory.TextOf(each.WrittenAtMs)))
+                );
+                return CommandLine.Ok;
+            }
+
             options = options with { DataDir = Path.GetFullPath(options.DataDir) };
             var restore = await ClusterRestore.PlanAsync(
                 options,
                 store,
-                from,
+                arguments.From,
+                new RestoreWish(at?.ToUnixTimeMilliseconds(), arguments.TakesAllRecords),
                 OsFiles.Instance,
                 CancellationToken.None
             );
             Report(restore, output);
-            if (isDryRun)
+            var told = Warn(restore.Source.History.Notes, output);
+            if (arguments.IsDryRun)
             {
                 output.Out.WriteLine("Nothing was changed.");
                 return CommandLine.Ok;
@@ -81,6 +148,7 @@ internal static class RestoreCommand
 
             using var folder = DataFolder.Open(options.DataDir);
             var (clusterId, admin) = await restore.WriteAsync(output.Time);
+            Warn(restore.Source.History.Notes[told..], output);
             if (admin is not null)
             {
                 output.Out.WriteLine(
@@ -113,14 +181,27 @@ internal static class RestoreCommand
         }
     }
 
+    /// <returns>The number of notes.</returns>
+    private static int Warn(List<string> notes, CommandOutput output)
+    {
+        foreach (var note in notes.Distinct())
+        {
+            output.Error.WriteLine($"warning: {note}");
+        }
+
+        return notes.Count;
+    }
+
     private static void Report(ClusterRestore restore, CommandOutput output)
     {
-        var (catalog, text) = (restore.Source.Catalog, output.Out);
+        var (catalog, text) = (restore.Chosen.Image, output.Out);
         var topics = catalog
             .Topics.Values.Where(t => !t.IsInternal)
             .OrderBy(t => t.Name, StringComparer.Ordinal)
             .ToList();
-        text.WriteLine($"Cluster {catalog.ClusterIdText}, by its catalog of {restore.Source.WrittenAt:u}:");
+        text.WriteLine(
+            $"Cluster {catalog.ClusterIdText}, by its catalog of {CatalogHistory.TextOf(restore.Chosen.WrittenAtMs)}:"
+        );
         text.WriteLine(
             $"topics {topics.Count}, groups {restore.Groups.Count}, access rules {catalog.Acls.Count}, "
                 + $"quotas {catalog.Quotas.Count}, schemas {catalog.Schemas.Schemas.Count}, users {restore.Users?.Length ?? 0}"
@@ -133,7 +214,7 @@ internal static class RestoreCommand
             Row(topic, $"{point.Partition}", $"{point.Start}", $"{point.End}", TimeOf(point));
             if (point.Problem is { } problem)
             {
-                output.Error.WriteLine($"warning: The records of {topic}-{point.Partition} cannot be read. {problem}");
+                output.Error.WriteLine($"warning: Records of {topic}-{point.Partition} cannot be read. {problem}");
             }
         }
 
@@ -154,7 +235,7 @@ internal static class RestoreCommand
         if (restore.Users is null)
         {
             text.WriteLine(
-                restore.Source.SealedUsers.IsEmpty
+                restore.Chosen.Content.SealedUsers.IsEmpty
                     ? "The catalog has no users, because its cluster had no tiering.catalog_secret."
                     : "The catalog has users. They are left out, because tiering.catalog_secret is not set."
             );
@@ -172,16 +253,8 @@ internal static class RestoreCommand
         }
     }
 
-    // Producers choose the timestamps.
     private static string TimeOf(RestorePoint point) =>
-        point switch
-        {
-            { Problem: not null } => "unreadable",
-            { LastTimestampMs: not { } } => "-",
-            { LastTimestampMs: { } ms } => ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-                ? DateTimeOffset
-                    .FromUnixTimeMilliseconds(ms)
-                    .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
-                : $"{ms}",
-        };
+        point.Problem is not null ? "unreadable"
+        : point.LastTimestampMs is { } ms ? CatalogHistory.TextOf(ms)
+        : "-";
 }

@@ -9,7 +9,7 @@ internal static class RestoredSettingsReport
     /// <param name="topics">As the catalog has them.</param>
     public static void Write(ClusterRestore restore, IReadOnlyList<TopicImage> topics, CommandOutput output)
     {
-        if (restore.Source.Catalog.Tiers?.Inherited is null)
+        if (restore.Chosen.Image.Tiers?.Inherited is null)
         {
             output.Error.WriteLine(
                 "warning: The catalog lacks the defaults in its nodes' files. Check the topics' retention.ms and cleanup.policy."

@@ -16,6 +16,10 @@ internal sealed record LoadedCatalog(int Place, long WrittenAtMs, CatalogContent
 
     public SavedEnd? EndOf(TopicIdPartition partition) => _ends.GetValueOrDefault(partition);
 
+    /// <summary>The topic has left the trash, so a sweep deletes its objects whichever catalog names them.</summary>
+    public bool HasGivenUp(Guid topicId) =>
+        TopicOrNull(topicId) is null && Image.Tiers?.GivenUp.Any(topic => topic.Id == topicId) == true;
+
     /// <summary>A topic that exists, or is in the trash.</summary>
     public TopicImage? TopicOrNull(Guid id) => Image.TopicOrNull(id) ?? Image.Tiers?.Trash.Find(id)?.Topic;
 }
@@ -84,7 +88,10 @@ internal sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
             topicsOf(catalog.Image).ToList() is var topics
             && (topics.Count > 0 || catalog.Place == last.Place)
             && topics.TrueForAll(topic =>
-                Enumerable.Range(0, topic.Pointers.Length).All(index => catalog.EndOf(new(topic.Id, index)) is not null)
+                catalog.Image.TopicOrNull(topic.Id) is null
+                || Enumerable
+                    .Range(0, topic.Pointers.Length)
+                    .All(index => catalog.EndOf(new(topic.Id, index)) is not null)
             );
     }
 

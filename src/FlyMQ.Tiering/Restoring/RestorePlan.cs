@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Holding;
 using static FlyMQ.Tiering.Restoring.CatalogHistory;
 
 namespace FlyMQ.Tiering.Restoring;
@@ -50,7 +53,10 @@ internal sealed class RestorePlan(
             topic.Pointers.Select((_, index) => new TopicIdPartition(topic.Id, index))
         );
         _logs = await GatherAsync(chosen, [.. all], isCut: wish.AtMs is not null).ConfigureAwait(false);
-        if (wish.AtMs is not null && _logs.Keys.Any(id => chosen.EndOf(id) is null))
+        if (
+            wish.AtMs is not null
+            && _logs.Keys.Any(id => chosen.EndOf(id) is null && chosen.Image.PartitionOrNull(id) is not null)
+        )
         {
             history.Notes.Add(
                 "The catalog does not know where all partitions ended. Some get only what had been uploaded by then."
@@ -66,22 +72,60 @@ internal sealed class RestorePlan(
         }
     }
 
-    public List<RestorePoint> PointsOf(TopicImage topic) =>
-        [
-            .. from index in Enumerable.Range(0, topic.Pointers.Length)
-            let log = _logs[new(topic.Id, index)]
-            let lastMs = log.LastTimestampMs > _cutAtMs.GetValueOrDefault(log.Id, long.MaxValue)
-                ? _cutAtMs[log.Id]
-                : log.LastTimestampMs
-            select new RestorePoint(index, log.Start, log.End, lastMs, log.Problem)
+    /// <summary>One for each partition, by its topic's name.</summary>
+    /// <param name="rulesOf">Gives the rules that a topic has after its restore.</param>
+    public async Task<ILookup<string, RestorePoint>> DescribeAsync(Func<TopicImage, HeldRules> rulesOf)
+    {
+        var partitions =
+            from topic in topics
+            where !topic.Pointers.IsEmpty
+            let rules = rulesOf(topic)
+            from index in Enumerable.Range(0, topic.Pointers.Length)
+            select (topic.Name, Log: _logs[new(topic.Id, index)], Rules: rules);
+        var points = await ForEachAsync(partitions, async each =>
             {
-                LeftOut = _leftOut.GetValueOrDefault(log.Id),
-            },
-        ];
+                var point = await each.Log.DescribeAsync(each.Rules).ConfigureAwait(false);
+                var cutAtMs = _cutAtMs.GetValueOrDefault(each.Log.Id, long.MaxValue);
+                return (
+                    each.Name,
+                    Point: point with
+                    {
+                        LastTimestampMs = point.LastTimestampMs > cutAtMs ? cutAtMs : point.LastTimestampMs,
+                        LeftOut = _leftOut.GetValueOrDefault(each.Log.Id),
+                    }
+                );
+            })
+            .ConfigureAwait(false);
+        return points.ToLookup(each => each.Name, each => each.Point, StringComparer.Ordinal);
+    }
 
-    /// <summary>Null for a partition that is not tiered.</summary>
-    public (Offset Start, Offset End)? BoundsOf(TopicIdPartition partition) =>
-        _logs.GetValueOrDefault(partition) is { } log ? (log.Start, log.End) : null;
+    /// <summary>The groups of each partition of <c>__consumer_offsets</c>, as far as their output is there.</summary>
+    public async Task<Dictionary<int, ImmutableArray<SavedGroup>>> GroupsAsync(RestoreWish wish)
+    {
+        var groups = await SavedOffsets.ReadAsync(history, wish.AtMs is null ? null : chosen).ConfigureAwait(false);
+        if (Consistent is not { } point)
+        {
+            return groups;
+        }
+
+        var earlier = await SavedOffsets.ReadAsync(history, point).ConfigureAwait(false);
+        var rewound = SavedOffsets.Rewind(groups, earlier, id => _logs.GetValueOrDefault(id)?.Start ?? Offset.Zero);
+        if (!OffsetsIn(rewound).SequenceEqual(OffsetsIn(groups)))
+        {
+            history.Notes.Add(
+                $"Groups go back to {TextOf(point.WrittenAtMs)}, because the output of their later work may be missing. "
+                    + "With --all-records they keep their later offsets."
+            );
+        }
+
+        return rewound;
+
+        static IEnumerable<long> OffsetsIn(Dictionary<int, ImmutableArray<SavedGroup>> shards) =>
+            from shard in shards
+            from each in shard.Value
+            from saved in each.Offsets
+            select saved.Offset;
+    }
 
     /// <summary>Writes the objects of the partitions that end at a savepoint.</summary>
     /// <param name="target">The folder of the restoring cluster.</param>

@@ -1,27 +1,20 @@
-using System.Collections.Immutable;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Tiering.Restoring;
 
 /// <summary>
-/// A cluster's newest catalog, found by an address that an operator has typed. It only reads, and only in the configured
+/// A cluster's catalogs, found by an address that an operator has typed. It only reads, and only in the configured
 /// bucket. Its methods throw <see cref="RestoreException"/> and <see cref="ObjectStoreException"/>.
 /// </summary>
-/// <param name="Bucket">Reads that cluster's objects.</param>
-/// <param name="SealedUsers">Empty if that cluster had no <see cref="CatalogSecret"/>.</param>
-/// <param name="WrittenAt">By the store's clock.</param>
-internal sealed record RestoreSource(
-    Bucket Bucket,
-    ObjectId Id,
-    ClusterImage Catalog,
-    ImmutableArray<byte> SealedUsers,
-    DateTimeOffset WrittenAt
-)
+/// <param name="Newest">The last catalog that can be read.</param>
+internal sealed record RestoreSource(CatalogHistory History, LoadedCatalog Newest)
 {
     private const int MaxFolders = 100;
+
+    /// <summary>Reads that cluster's objects.</summary>
+    public Bucket Bucket => History.Bucket.With(Newest.Image);
 
     /// <param name="address">A cluster's folder in that bucket. The id may be left out if the prefix has one cluster.</param>
     public static async Task<RestoreSource> OpenAsync(
@@ -33,10 +26,10 @@ internal sealed record RestoreSource(
     {
         var folder = FolderOf(address, configured);
         Bucket BucketAt(string root) => new(() => store, new ObjectKeys(root), () => ClusterImage.Empty, cancellation);
-        var found = await NewestAsync(BucketAt(folder)).ConfigureAwait(false) is { } named
+        var found = await FindAsync(BucketAt(folder)).ConfigureAwait(false) is { } named
             ? [named]
             : await ClustersAsync(BucketAt, folder).ConfigureAwait(false);
-        if (found is not [var (bucket, id, stored)])
+        if (found is not [var (bucket, listed)])
         {
             throw found.Count == 0
                 ? new RestoreException(
@@ -48,32 +41,16 @@ internal sealed record RestoreSource(
                     $"{configured.Of(folder)} has several clusters. Name one of them:"
                         + string.Concat(
                             found
-                                .OrderByDescending(each => each.Stored.WrittenAt)
+                                .OrderByDescending(each => each.Listed[^1].WrittenAtMs)
                                 .Select(each =>
-                                    $"\n  {configured.Of(each.Bucket.Keys.Root)}  (last catalog {each.Stored.WrittenAt:u})"
+                                    $"\n  {configured.Of(each.Bucket.Keys.Root)}  (last catalog {CatalogHistory.TextOf(each.Listed[^1].WrittenAtMs)})"
                                 )
                         )
                 );
         }
 
-        var (catalog, users, _) = await bucket.GetCatalogAsync(id, stored.Bytes).ConfigureAwait(false);
-        return MetadataVersions.Of(catalog) <= MetadataVersions.Latest
-            ? new RestoreSource(bucket.With(catalog), id, catalog, users, stored.WrittenAt)
-            : throw Bad($"A later release has written the catalog {stored.Key}. Restore with that release.");
-    }
-
-    /// <summary>The newest saved groups of each partition of <c>__consumer_offsets</c>.</summary>
-    public async Task<Dictionary<int, ImmutableArray<SavedGroup>>> GroupsAsync()
-    {
-        Dictionary<int, ImmutableArray<SavedGroup>> groups = [];
-        foreach (
-            var (id, stored) in (await Bucket.ListGroupsAsync().ConfigureAwait(false)).Select(shard => shard.Last())
-        )
-        {
-            groups[id.Shard] = await Bucket.GetGroupsAsync(id, stored.Bytes).ConfigureAwait(false);
-        }
-
-        return groups;
+        var history = new CatalogHistory(bucket, listed);
+        return new RestoreSource(history, await history.NewestAsync().ConfigureAwait(false));
     }
 
     private static RestoreException Bad(string message) => new(ErrorCode.InvalidRequest, message);
@@ -85,16 +62,8 @@ internal sealed record RestoreSource(
                 ?? throw Bad($"The source is no address in a bucket. Accepted: {configured.SourceForm}")
         ) ?? throw Bad($"The source is not in {configured.Of("")}. A restore stays within the configured bucket.");
 
-    private static async Task<Found?> NewestAsync(Bucket bucket)
-    {
-        Found? newest = null;
-        await bucket
-            .ListAllAsync(bucket.Keys.Catalogs, stored =>
-                newest = bucket.Keys.CatalogOrNull(stored.Key) is { } id ? new Found(bucket, id, stored) : newest
-            )
-            .ConfigureAwait(false);
-        return newest;
-    }
+    private static async Task<Found?> FindAsync(Bucket bucket) =>
+        await bucket.ListCatalogsAsync().ConfigureAwait(false) is [_, ..] listed ? new Found(bucket, listed) : null;
 
     /// <summary>Takes one listing for each folder, however many objects are in it.</summary>
     private static async Task<List<Found>> ClustersAsync(Func<string, Bucket> bucketAt, string folder)
@@ -110,7 +79,7 @@ internal sealed record RestoreSource(
                 if (
                     KafkaUuid.TryParse(name, out _)
                     && BucketAddress.IsName(name)
-                    && await NewestAsync(bucketAt($"{folder}{name}/")).ConfigureAwait(false) is { } found
+                    && await FindAsync(bucketAt($"{folder}{name}/")).ConfigureAwait(false) is { } found
                 )
                 {
                     clusters.Add(found);
@@ -132,5 +101,5 @@ internal sealed record RestoreSource(
         throw Bad($"The source has {MaxFolders} folders or more. Name the cluster's own, which ends in its id.");
     }
 
-    private sealed record Found(Bucket Bucket, ObjectId Id, StoredObject Stored);
+    private sealed record Found(Bucket Bucket, List<ListedCatalog> Listed);
 }

@@ -4,6 +4,8 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Holding;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Restoring;
 
@@ -13,7 +15,12 @@ namespace FlyMQ.Tiering.Restoring;
 /// </summary>
 internal sealed class RestoredLog
 {
+    private const int SpansOfProblem = 5;
+
     private readonly Bucket _source;
+
+    // The pointers that have given it ranges, each with the offset from which on.
+    private readonly List<(TierPointer Pointer, Offset From)> _pieces = [];
     private Manifest _manifest = Manifest.Empty;
     private ImmutableArray<UndecidedTransaction> _undecided = [];
 
@@ -21,6 +28,7 @@ internal sealed class RestoredLog
     {
         (Id, Pointer) = (new TopicIdPartition(topic.Id, index), topic.Pointers[index]);
         (Start, End) = (Pointer.Start, Pointer.Next);
+        _pieces.Add((Pointer, Start));
         // The pointer's sources say where else its objects may be.
         _source = source.With(
             ClusterImage.Empty with
@@ -46,7 +54,7 @@ internal sealed class RestoredLog
     public bool IsRewritten => Start < End && (End != Pointer.End || !_undecided.IsEmpty);
 
     /// <summary>The greatest timestamp in its last range; null without records.</summary>
-    public long? LastTimestampMs =>
+    private long? LastTimestampMs =>
         _manifest
             .Entries.LastOrDefault(entry => entry.End > Start && entry.Base < End && entry.MaxTimestampMs >= 0)
             ?.MaxTimestampMs;
@@ -100,6 +108,7 @@ internal sealed class RestoredLog
                     _manifest.End - _manifest.PlainOffsets,
                     manifest.End - manifest.PlainOffsets
                 );
+                _pieces.Add((later with { Sources = Pointer.Sources }, End));
                 End = ranges[^1].End;
                 _manifest = new Manifest([.. _manifest.Entries, .. ranges], [.. _manifest.Epochs, .. epochs], [])
                 {
@@ -126,6 +135,55 @@ internal sealed class RestoredLog
     }
 
     public void DeleteBefore(Offset start) => (Start, End) = (Offset.Max(Start, start), Offset.Max(End, start));
+
+    /// <summary>Compares it with a listing, and counts what retention would take.</summary>
+    public async Task<RestorePoint> DescribeAsync(HeldRules rules)
+    {
+        var point = new RestorePoint(Id.Partition, Start, End, LastTimestampMs, Problem);
+        if (Problem is not null || Start == End)
+        {
+            return point;
+        }
+
+        List<LostObject> lost = [];
+        foreach (var (pointer, from) in _pieces)
+        {
+            var inventory = new Inventory(_source, Id, pointer) { From = Offset.Max(from, Start), UpTo = End };
+            lost.AddRange((await inventory.TakeAsync().ConfigureAwait(false)).Lost);
+        }
+
+        if (lost is [var first, ..])
+        {
+            var spans = new PartitionInventory(null, [], [.. lost]).LostOffsets;
+            var offsets = string.Join(
+                ", ",
+                spans.Take(SpansOfProblem).Select(span => $"{span.Start} to {span.End - 1}")
+            );
+            var more = spans.Length > SpansOfProblem ? " and further ones" : "";
+            point = point with
+            {
+                Problem = $"The offsets {offsets}{more} cannot be read. The first object that is lost is {first.Key}.",
+            };
+        }
+
+        var kept = _manifest with
+        {
+            Entries =
+            [
+                .. _manifest
+                    .Entries.Where(entry => entry.Base < End)
+                    .Select(entry => entry with { End = Offset.Min(entry.End, End) }),
+            ],
+        };
+        try
+        {
+            return point with { HeldRecords = await rules.CountAsync(_source, Id, kept, Start).ConfigureAwait(false) };
+        }
+        catch (ObjectStoreException e) when (IsDamage(e))
+        {
+            return point with { Problem = point.Problem ?? e.Message };
+        }
+    }
 
     /// <summary>Writes the objects that the source lacks, and gives the pointer. Damage at the cut moves <see cref="End"/> back.</summary>
     /// <param name="target">Gets them in the folder of the source's topic.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Broker.Tests.Transactions;
@@ -13,6 +14,7 @@ using FlyMQ.Server.Tests.Admin.Queues;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Storage.Tests;
 using FlyMQ.Tiering;
+using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Server.Tests.Buckets;
@@ -59,7 +61,7 @@ public sealed class ClusterRestoreTests : IDisposable
         _store.Refuse((verb, _) => verb == "COPY");
 
         await using var node = new TieredNode(_store, Secret);
-        var (code, text) = await node.RestoreAsync();
+        var (code, text) = await node.RestoreAsync(new() { TakesAllRecords = true });
         await node.StartAsync();
 
         Assert.Equal(0, code);
@@ -128,11 +130,7 @@ public sealed class ClusterRestoreTests : IDisposable
         Assert.Contains("of __consumer_offsets: 1.", (await lacking.RestoreAsync()).Text, StringComparison.Ordinal);
 
         async Task<long?> SavedAsync() =>
-            (
-                await (
-                    await RestoreSource.OpenAsync(_store, TieredNode.Address, TieredNode.Prefix, default)
-                ).GroupsAsync()
-            )
+            (await GroupsAsync(TieredNode.Prefix))
                 .Values.SelectMany(groups => groups)
                 .SingleOrDefault()
                 ?.Offsets.Single()
@@ -144,7 +142,7 @@ public sealed class ClusterRestoreTests : IDisposable
     {
         using var memory = new MemoryStore { IsAway = true, Objects = { ["key"] = [7] } };
         var (pauses, buffer) = (0, new byte[1]);
-        using var store = new PatientReads(memory, _ =>
+        using var store = new PatientStore(memory, attempts: 4, (_, _) =>
         {
             memory.IsAway = ++pauses < 5;
             return Task.CompletedTask;
@@ -170,8 +168,8 @@ public sealed class ClusterRestoreTests : IDisposable
         var second = await LoseClusterAsync();
         await RefusesAsync(TieredNode.Prefix, $"s3://records/{root}  (last catalog");
         var catalog = _store.KeysWith($"{root}catalog/")[^1];
-        _store.Objects[catalog][^9] ^= 1;
-        await RefusesAsync($"s3://records/{root}", $"The object {catalog} is damaged");
+        Array.ForEach(_store.KeysWith($"{root}catalog/"), key => _store.Objects[key][^9] ^= 1);
+        await RefusesAsync($"s3://records/{root}", $"No catalog can be read. The object {catalog} is damaged");
         Assert.EndsWith(
             "Nothing was changed.\n",
             (await node.RestoreAsync($"s3://records/{second}", isDryRun: true)).Text,
@@ -180,14 +178,10 @@ public sealed class ClusterRestoreTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(node.Options.DataDir));
 
         var manifest = _store.KeysWith(second).Last(key => key.EndsWith(".manifest", StringComparison.Ordinal));
-        _store.Objects.TryRemove(manifest, out _);
+        Array.ForEach(_store.KeysWith(".manifest"), key => _store.Objects.TryRemove(key, out _));
         var (code, text) = await node.RestoreAsync($"s3://records/{second}");
         Assert.Equal(0, code);
-        Assert.Contains(
-            $"The records of orders-0 cannot be read. {manifest} is missing.",
-            text,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"Records of orders-0 cannot be read. {manifest} is missing.", text, StringComparison.Ordinal);
         Assert.Contains("The catalog has no users", text, StringComparison.Ordinal);
         Assert.Contains(
             "The data folder is in use",
@@ -213,7 +207,14 @@ public sealed class ClusterRestoreTests : IDisposable
         for (var (step, isWhole) = (0, false); !isWhole; step++)
         {
             await using var node = new TieredNode(_store);
-            var restore = await ClusterRestore.PlanAsync(node.Options, _store, from, new EndingFiles(step), default);
+            var restore = await ClusterRestore.PlanAsync(
+                node.Options,
+                _store,
+                from,
+                new(),
+                new EndingFiles(step),
+                default
+            );
             isWhole = await Record.ExceptionAsync(() => restore.WriteAsync(TimeProvider.System)) is null;
             if (File.Exists(Path.Combine(node.Options.DataDir, ClusterRestore.UnfinishedFile)))
             {
@@ -262,7 +263,7 @@ public sealed class ClusterRestoreTests : IDisposable
         await first.Kafka.ProduceAsync(Topic, [(0, Batches.NowMs(), null, "f")]);
         await first.UntilSavedAsync(Topic, end: 6);
         var from = $"s3://records/{first.Root}";
-        await UntilGroupsAreSavedAsync(from, ["readers"]);
+        await first.MomentAsync();
         await Task.WhenAll(first.EndAsync(), second.EndAsync(), third.EndAsync());
 
         _store.Mend();
@@ -290,15 +291,12 @@ public sealed class ClusterRestoreTests : IDisposable
         await lost.UntilSavedAsync(Topic, end: 2);
         await Until.TrueAsync(
             async () =>
-                (
-                    await (
-                        await RestoreSource.OpenAsync(_store, TieredNode.Address, TieredNode.Prefix, default)
-                    ).GroupsAsync()
-                )
+                (await GroupsAsync(TieredNode.Prefix))
                     .Values.SelectMany(ofShard => ofShard)
                     .Any(group => group is { IsShareGroup: true, Offsets: [{ Offset: 2 }] }),
             "the group's position"
         );
+        await lost.MomentAsync();
         await lost.EndAsync();
 
         await using var node = new TieredNode(_store);
@@ -324,12 +322,17 @@ public sealed class ClusterRestoreTests : IDisposable
         );
     }
 
+    private async Task<Dictionary<int, ImmutableArray<SavedGroup>>> GroupsAsync(string from) =>
+        await SavedOffsets.ReadAsync(
+            (await RestoreSource.OpenAsync(_store, TieredNode.Address, from, default)).History,
+            at: null
+        );
+
     private Task UntilGroupsAreSavedAsync(string from, string[] groups) =>
         Until.TrueAsync(
             async () =>
             {
-                var source = await RestoreSource.OpenAsync(_store, TieredNode.Address, from, default);
-                var saved = (await source.GroupsAsync()).Values.SelectMany(ofShard => ofShard);
+                var saved = (await GroupsAsync(from)).Values.SelectMany(ofShard => ofShard);
                 return saved.Select(group => group.Id).Order(StringComparer.Ordinal).SequenceEqual(groups);
             },
             "the groups' offsets"
@@ -343,7 +346,7 @@ public sealed class ClusterRestoreTests : IDisposable
         await lost.WriteAsync(Topic, Values);
         await lost.Client.CommitAsync("readers", Topic, 3);
         await lost.UntilSavedAsync(Topic, Values.Length);
-        await UntilGroupsAreSavedAsync($"s3://records/{lost.Root}", ["readers"]);
+        await lost.MomentAsync();
         return lost.Root;
     }
 

@@ -14,6 +14,7 @@ using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Server.Tests.Options;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
+using FlyMQ.Tiering.Restoring;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Wire = FlyMQ.Broker.Tests.Running.Client;
@@ -73,7 +74,7 @@ internal sealed class TieredNode : IAsyncDisposable
         };
     }
 
-    public BrokerOptions Options { get; }
+    public BrokerOptions Options { get; private set; }
 
     public Api Api { get; private set; } = null!;
 
@@ -105,11 +106,15 @@ internal sealed class TieredNode : IAsyncDisposable
     }
 
     /// <summary>Runs <c>flymq restore</c> on this node's folder.</summary>
-    public async Task<(int Code, string Text)> RestoreAsync(string from = Prefix, bool isDryRun = false)
+    public Task<(int Code, string Text)> RestoreAsync(string from = Prefix, bool isDryRun = false) =>
+        RestoreAsync(new RestoreArguments { From = from, IsDryRun = isDryRun });
+
+    public async Task<(int Code, string Text)> RestoreAsync(RestoreArguments arguments)
     {
+        arguments = arguments with { From = arguments.From is "" ? Prefix : arguments.From };
         using var text = new StringWriter();
         var output = new CommandOutput(text, text, new Dictionary<string, string>());
-        return (await RestoreCommand.RunAsync(Options, _store, from, isDryRun, output), text.ToString());
+        return (await RestoreCommand.RunAsync(Options, _store, arguments, output), text.ToString());
     }
 
     public Task<ProgramRun> CliAsync(string line) =>
@@ -138,6 +143,40 @@ internal sealed class TieredNode : IAsyncDisposable
         );
         await UntilAsync(() => Image.Tiers!.Catalog?.Version > version, "a catalog");
     }
+
+    /// <summary>Waits for a catalog whose savepoint has all that has happened so far, and gives its time.</summary>
+    public async Task<string> MomentAsync()
+    {
+        var history = new CatalogHistory(Tiers.Bucket, []);
+        LoadedCatalog? found = null;
+        var version = (await Tiers.Parts.ProposeAsync(new Metadata.Tiers.RequestBackup(Guid.NewGuid(), []))).IsOk
+            ? Image.Tiers!.BackupAt
+            : throw new InvalidOperationException("No catalog can be asked for.");
+        await Until.TrueAsync(
+            async () =>
+            {
+                history = new(
+                    Tiers.Bucket,
+                    (await Tiers.Bucket.ListCatalogsAsync()).FindAll(each => each.Id.Version >= version)
+                );
+                found = await history.FindAsync(0, step: 1, catalog => IsWhole(catalog));
+                return found is not null;
+            },
+            "a savepoint"
+        );
+        // No later catalog may have the same time.
+        await UntilAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > found!.WrittenAtMs, "the clock");
+        return CatalogHistory.TextOf(found!.WrittenAtMs);
+
+        static bool IsWhole(LoadedCatalog catalog) =>
+            catalog.Content.Savepoint is { IsBetweenCommits: true } point
+            && point.Ends.Length == catalog.Image.Topics.Values.Sum(topic => topic.Pointers.Length)
+            && point.Groups.Length == (catalog.Image.TopicOrNull("__consumer_offsets")?.Partitions.Length ?? 0);
+    }
+
+    /// <summary>Before the start.</summary>
+    public void Change(Func<TieringOptions, TieringOptions> change) =>
+        Options = Options with { Tiering = change(Options.Tiering) };
 
     public Task UntilLedAsync(string topic) =>
         UntilAsync(

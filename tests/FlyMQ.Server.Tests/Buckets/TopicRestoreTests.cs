@@ -7,6 +7,7 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Tests.Buckets;
 
@@ -109,7 +110,7 @@ public sealed class TopicRestoreTests : IDisposable
     [Fact]
     public async Task No_aborted_record_shows_and_no_committed_one_hides_when_a_restore_has_cut_off_the_marker()
     {
-        await using var node = await StartAsync();
+        await using var node = await StartAsync(options => options with { DeletionWaitMs = 50 });
         var writer = await new WireProducer(node.Client, "writer", version2: false).InitAsync();
         await writer.SendAsync(Topic, "aborted and uploaded");
         await writer.SendAsync(Topic, "aborted and lost");
@@ -120,7 +121,7 @@ public sealed class TopicRestoreTests : IDisposable
         await writer.FinishAsync(commits: false);
         await node.UntilSavedAsync(Topic, end: 6);
 
-        var restored = await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest(As: "again"));
+        var restored = await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest(As: "again", AllRecords: true));
         _store.Mend();
         await node.UntilLedAsync("again");
         // The same producer begins with the same sequence number, at the offsets that its aborted transaction had.
@@ -214,9 +215,11 @@ public sealed class TopicRestoreTests : IDisposable
         Assert.Equal([Topic, "plain"], node.Image.Topics.Keys.Order(StringComparer.Ordinal));
     }
 
-    private async Task<TieredNode> StartAsync()
+    private async Task<TieredNode> StartAsync(Func<TieringOptions, TieringOptions>? change = null)
     {
-        var node = await new TieredNode(_store).StartAsync();
+        var node = new TieredNode(_store);
+        node.Change(change ?? (options => options));
+        await node.StartAsync();
         await node.Client.CreateAsync(Topic, 1, TieredNode.Tiered);
         await node.WriteAsync(Topic, Values);
         await node.UntilSavedAsync(Topic, Values.Length);

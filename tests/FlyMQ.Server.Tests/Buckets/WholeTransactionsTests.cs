@@ -1,0 +1,156 @@
+using System.Text;
+using Confluent.Kafka;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Transactions;
+using FlyMQ.Client.Admin;
+using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Nodes;
+using FlyMQ.Server.Tests.Admin.Routes;
+
+namespace FlyMQ.Server.Tests.Buckets;
+
+/// <summary>A restore shows a transaction whole or not at all, and leaves no group beyond its output.</summary>
+public sealed class WholeTransactionsTests : IDisposable
+{
+    private readonly WatchedStore _store = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public async Task Partitions_that_were_uploaded_unevenly_go_back_to_one_moment_unless_all_records_are_asked_for()
+    {
+        await using var lost = await new TieredNode(_store).StartAsync();
+        foreach (var topic in (string[])["input", "debits", "credits", "clicks"])
+        {
+            await lost.Client.CreateAsync(topic, 1, TieredNode.Tiered);
+        }
+
+        await lost.WriteAsync("input", "1", "2", "3");
+        var writer = await new WireProducer(lost.Client, "bank", version2: true).InitAsync();
+        await TransferAsync(1);
+        await lost.UntilSavedAsync("credits", end: 2);
+        // The second transfer is open at the last savepoint that both topics reach.
+        await writer.SendAsync("debits", "2");
+        await lost.MomentAsync();
+        var credits = KafkaUuid.ToText(lost.Image.Topics["credits"].Id);
+        _store.Refuse((_, key) => key.Contains(credits, StringComparison.Ordinal));
+        await writer.SendAsync("credits", "2");
+        await writer.SendOffsetAsync("bank", "input", 2);
+        await writer.FinishAsync(commits: true);
+        await TransferAsync(3);
+        await lost.WriteAsync("clicks", "late, and in no transaction");
+        await lost.Client.CommitAsync("younger", "input", 3);
+        await lost.UntilSavedAsync("debits", end: 6);
+        await lost.UntilSavedAsync("clicks", end: 1);
+        var root = lost.Root;
+        await lost.EndAsync();
+        _store.Mend();
+
+        await using var whole = new TieredNode(_store);
+        await using var all = new TieredNode(_store);
+        var (_, text) = await whole.RestoreAsync();
+        await all.RestoreAsync(new() { From = $"s3://records/{root}", TakesAllRecords = true });
+        await Task.WhenAll(whole.StartAsync(), all.StartAsync());
+
+        Assert.Contains("has no more of credits-0. --all-records adds 3 later offsets", text, StringComparison.Ordinal);
+        Assert.Equal(["1"], whole.Read("debits"));
+        Assert.Equal(["1"], whole.Read("credits"));
+        Assert.Equal(["late, and in no transaction"], whole.Read("clicks"));
+        Assert.Equal([1], await whole.Kafka.CommittedAsync("bank"));
+        Assert.Equal([0], await whole.Kafka.CommittedAsync("younger"));
+        Assert.Equal(["1", "2", "3"], all.Read("debits"));
+        Assert.Equal([3], await all.Kafka.CommittedAsync("bank"));
+        writer = await new WireProducer(whole.Client, "bank", version2: true).InitAsync();
+        await TransferAsync(2);
+        Assert.Equal(["1", "2"], whole.Read("debits"));
+
+        async Task TransferAsync(int number)
+        {
+            await writer.SendAsync("debits", $"{number}");
+            await writer.SendAsync("credits", $"{number}");
+            await writer.SendOffsetAsync("bank", "input", number);
+            await writer.FinishAsync(commits: true);
+        }
+    }
+
+    [Fact]
+    [Trait("long", "tiering")]
+    public async Task On_three_nodes_no_time_shows_a_part_of_the_transactions_that_overlap_each_other()
+    {
+        const string Topic = "transfers";
+        const int Partitions = 3;
+        var voters = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{id}=127.0.0.1:{FreePorts.Take(1)}"));
+        var secret = ClusterSecret.New();
+        await using TieredNode first = NodeOf(1),
+            second = NodeOf(2),
+            third = NodeOf(3);
+        await Task.WhenAll(first.StartAsync(), second.StartAsync(), third.StartAsync());
+        await first.Api.AskAsync<CreatedTopic>(
+            "POST topics",
+            $$$"""{"name":"{{{Topic}}}","partitions":{{{Partitions}}},"configs":{"remote.storage.enable":"true"}}"""
+        );
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => Task.Run(() => Transfer(writer))));
+        await first.MomentAsync();
+
+        var times = await first.Api.ListAsync<RestoreTime>("tiering/times?limit=1000");
+        HashSet<int> sizes = [];
+        foreach (var (place, time) in times.Skip(1).Chunk(1 + (times.Count / 12)).Select(each => each[^1]).Index())
+        {
+            var name = $"at-{place}";
+            var request = new RestoreRequest(As: name) { At = $"{time.Time:O}" };
+            await second.Api.AskAsync<RestoreResult>($"POST topics/{Topic}/restore", request);
+            var read = Enumerable
+                .Range(0, Partitions)
+                .Select(index => third.Read(name, index).Order(StringComparer.Ordinal).ToList())
+                .ToList();
+            Assert.All(read, values => Assert.Equal(read[0], values));
+            Assert.DoesNotContain(read[0], value => value.EndsWith("aborted", StringComparison.Ordinal));
+            sizes.Add(read[0].Count);
+        }
+
+        Assert.Equal(4 * 80, sizes.Max());
+        Assert.True(sizes.Count > 3, $"The restores had {string.Join(", ", sizes)} transactions.");
+
+        TieredNode NodeOf(int id)
+        {
+            var node = new TieredNode(
+                _store,
+                ("node.id", $"{id}"),
+                ("cluster.nodes", voters),
+                ("cluster.secret", secret)
+            );
+            node.Change(options =>
+                options with
+                {
+                    MaxLagMs = 500,
+                    RangeBytes = 2000,
+                    BlockBytes = 500,
+                    RangesOfUpload = 32,
+                }
+            );
+            return node;
+        }
+
+        void Transfer(int writer)
+        {
+            using var producer = first.Kafka.Producer(
+                new ProducerConfig { TransactionalId = $"writer-{writer}", LingerMs = 0 }
+            );
+            producer.InitTransactions(Kafka.Patience);
+            for (var number = 0; number < 100; number++)
+            {
+                var aborts = number % 5 == 0;
+                producer.BeginTransaction();
+                for (var index = 0; index < Partitions; index++)
+                {
+                    var value = Encoding.UTF8.GetBytes($"{writer}-{number}{(aborts ? " aborted" : "")}");
+                    producer.Produce(new TopicPartition(Topic, index), new() { Value = value });
+                    producer.Flush(Kafka.Patience);
+                }
+
+                (aborts ? producer.AbortTransaction : (Action<TimeSpan>)producer.CommitTransaction)(Kafka.Patience);
+            }
+        }
+    }
+}
