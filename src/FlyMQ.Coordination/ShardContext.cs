@@ -13,6 +13,9 @@ public readonly record struct ShardContext(long NowMs, long UnixMs, ITopicLookup
     /// <summary>How far <see cref="UnixMs"/> may be ahead, because the clock has just jumped.</summary>
     internal long DoubtMs { get; init; }
 
+    /// <summary>The part of <see cref="DoubtMs"/> that is the pause before this process.</summary>
+    internal long StartDoubtMs { get; init; }
+
     /// <summary>The time of day that has come for sure. Stored times expire by it.</summary>
     internal long EarliestUnixMs => UnixMs - DoubtMs;
 }

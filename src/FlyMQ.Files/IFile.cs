@@ -74,6 +74,12 @@ public interface IFile : IDisposable
 
     void Truncate(long length);
 
+    /// <summary>Moves the end of the file behind a range that is never written, and takes no room for that.</summary>
+    internal void AppendHole(long position, long length) => Truncate(position + length);
+
+    /// <summary>True if another handle in any process has the file. False where the system cannot tell.</summary>
+    internal bool HasOtherHandles() => false;
+
     /// <summary>Asks whether a path still names this file: another program may have moved, replaced or deleted it.</summary>
     FilePlace PlaceOf(string path);
 
@@ -81,6 +87,7 @@ public interface IFile : IDisposable
     bool IsLastReference() => false;
 
     /// <summary>Gives the room of ranges back to the file system, where <see cref="IFiles.CanFreeRanges"/>. They then read as zeros, and the length stays.</summary>
+    /// <remarks>Parts of pages are overwritten, which only a <see cref="Flush"/> makes durable. A range whose whole pages are a hole already is left as it is.</remarks>
     /// <returns>False if the file has a second name or another handle in any process, a socket still has bytes of a range, or the disk has no room for the change. Some ranges may be freed then.</returns>
     /// <exception cref="IOException">Also if the file belongs to another user.</exception>
     bool TryFreeRanges(IEnumerable<(long Position, long Length)> ranges) => false;

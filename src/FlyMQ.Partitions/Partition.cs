@@ -546,6 +546,8 @@ public sealed partial class Partition : ILogListener
         }
     }
 
+    bool ILogListener.IsFenced => IsFenced;
+
     void ILogListener.OnFenced(string reason) => OnFenced(reason);
 
     void ILogListener.OnStartOffsetAdvanced(Offset startOffset) => Refresh();

@@ -210,6 +210,9 @@ public interface ILogListener
     /// <summary>False while another replica decides what is deleted. The log then frees only what lies below its start offset.</summary>
     internal bool AppliesRetention => true;
 
+    /// <summary>True if the partition takes no records, which may have a reason that the log does not know.</summary>
+    internal bool IsFenced => false;
+
     /// <summary>Null unless the partition is tiered. It then takes the place of the log's own retention, on every replica.</summary>
     internal LocalRetention? LocalRetention => null;
 

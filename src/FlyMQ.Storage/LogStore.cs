@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.Storage.Erasing;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Logs;
@@ -67,6 +68,8 @@ public sealed class LogStore : ILogStore
         _catalog = new LogCatalog(this, _logs, _folders, _strays, _checkpointer, options.DataDir);
         Cuts = new LogCuts(this);
         Cleaner = new LogCleaner(this, _logs, options);
+        Rewrites = new Rewrites(this);
+        Eraser = new Eraser(this);
         _queue = new SettleQueue(this, _logs, _checkpointer);
         _startsFile = new StartsFile(Files, options.DataDir);
         _roomMaker = new RoomMaker(this, _logs, _queue, _checkpointer, _startsFile, options.Sync);
@@ -128,12 +131,15 @@ public sealed class LogStore : ILogStore
             var fenced = 0;
             foreach (var (_, log) in _logs)
             {
-                fenced += log.FenceReason is null ? 0 : 1;
+                fenced += log.FenceReason is not null || log.Listener?.IsFenced == true ? 1 : 0;
             }
 
             return fenced;
         }
     }
+
+    /// <summary>Logs that take writes, although background work has found a file of theirs missing or damaged.</summary>
+    internal int DamagedLogs => _logs.Count(log => log.Value is { FenceReason: null, IsDamaged: true });
 
     /// <summary>Logs in the data folder that the cluster's metadata does not know.</summary>
     public int StrayLogs => _strays.Count;
@@ -189,6 +195,12 @@ public sealed class LogStore : ILogStore
     internal LogCuts Cuts { get; }
 
     internal LogCleaner Cleaner { get; }
+
+    internal Rewrites Rewrites { get; }
+
+    internal Eraser Eraser { get; }
+
+    internal int JournalFileBytes => _options.JournalFileBytes;
 
     internal TimeProvider Time { get; }
 
@@ -531,12 +543,22 @@ public sealed class LogStore : ILogStore
             return;
         }
 
+        var began = Time.GetTimestamp();
+        var isErased = Rewrites.TryEraseAll(IsLate);
         // Nothing in the journal is needed any more: the next start reads none of it.
         if (TryCheckpoint(withIndexes: true) && _checkpoints.Write(_checkpointer.CoveredSequence, Journal.NextGeneration(_options.NewSecret())))
         {
             AtomicFile.Write(Files, Path.Combine(_options.DataDir, StoreCheckpoint.CleanShutdown), [(byte)'1', (byte)'\n']);
             Journal.FinishKept();
+            isErased &= Eraser.TryEmptyJournal();
+            isErased &= Removals.TryFinish(_options.EraseAtStop - Time.GetElapsedTime(began));
+            if (!(Collector.TryCollectLast(_checkpointer.Generation, IsLate) && isErased))
+            {
+                Events.NotErased(_options.DataDir);
+            }
         }
+
+        bool IsLate() => Time.GetElapsedTime(began) >= _options.EraseAtStop;
     }
 
     private void Close()

@@ -53,6 +53,9 @@ public sealed record LogStoreOptions
     /// <summary>The longest time between its turns while there is nothing to settle.</summary>
     public TimeSpan IdleInterval { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>The time that a clean stop may spend on taking deleted records out of segments and kept files.</summary>
+    internal TimeSpan EraseAtStop { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The size of the pieces of memory that the journal is written from; a larger batch gets one of its own.</summary>
     public int ChunkBytes { get; init; } = 1 << 20;
 

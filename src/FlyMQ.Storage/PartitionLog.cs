@@ -458,13 +458,14 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     internal void Fence(DamagedLogException damage)
     {
-        if (damage.IsUnread)
-        {
-            Fence(damage.Message);
-        }
-        else
+        // A damaged kept file can be taken away, and its records given up.
+        if (!damage.IsUnread && !Array.Exists(State.Segments, segment => segment.Kept is not null && segment.LogPath == damage.FilePath))
         {
             FenceForGood(damage);
+        }
+        else if (!TryFenceForLostKept())
+        {
+            Fence(damage.Message);
         }
     }
 
@@ -677,7 +678,7 @@ internal sealed partial class PartitionLog : IPartitionLog
             handedOver = records is not null;
             return new LogRead(LogFault.None, records, ReadsFiles: true, range.NextOffset);
         }
-        catch (IOException) when (State.IsDeleted || segmentEnd <= _lostBelow)
+        catch (IOException) when (State.IsDeleted || segmentEnd <= _lostBelow || (segment.IsUnlinked && from < _lostBelow))
         {
             return new LogRead(LogFault.Fenced, null, ReadsFiles: true, from);
         }
@@ -689,7 +690,11 @@ internal sealed partial class PartitionLog : IPartitionLog
         catch (IOException e)
         {
             // Damage, a file that is gone, a disk that fails: a fault of this log, and none of the others that a client fetches with it.
-            Fence(e.Message);
+            if (e is not DamagedLogException { IsUnread: true } || !TryFenceForLostKept())
+            {
+                Fence(e.Message);
+            }
+
             return new LogRead(LogFault.Fenced, null, ReadsFiles: true, from);
         }
         finally

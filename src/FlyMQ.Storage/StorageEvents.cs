@@ -107,4 +107,13 @@ internal sealed partial class StorageEvents(ILogger logger)
 
     [LoggerMessage(3043, LogLevel.Warning, "The room of deleted records in {Folder} cannot be freed now: {Reason}")]
     public partial void CannotCollect(string folder, string reason);
+
+    [LoggerMessage(3044, LogLevel.Warning, "Files in {Folder} cannot be written again now, so they may still hold deleted records: {Reason}")]
+    public partial void CannotErase(string folder, string reason);
+
+    [LoggerMessage(3045, LogLevel.Warning, "Files in {Folder} may still hold deleted records, which leave them after the next start. A stop gives that work a third of shutdown.timeout_ms, and leaves what a backup reads.")]
+    public partial void NotErased(string folder);
+
+    [LoggerMessage(3046, LogLevel.Error, "{Path} is missing or damaged. Its log stops when that file is needed. Bring it back.")]
+    public partial void FileLost(string path);
 }

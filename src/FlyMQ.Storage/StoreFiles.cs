@@ -14,7 +14,7 @@ public sealed record StoreFiles(string Checkpoint, string CleanShutdown, string 
             var target = Path.Combine(folder, Path.GetFileName(path));
             if (files.FolderExists(path))
             {
-                files.RenameFolder(path, target);
+                files.MoveFolder(path, target);
             }
             else if (files.FileExists(path))
             {

@@ -205,8 +205,7 @@ public sealed class KeptBatchesTests : KeptStoreTests
         {
             var log = store.Find(Orders)!;
             Assert.Equal(LogFault.Fenced, log.Read(new Offset(2), log.EndOffset, 1, atLeastOneBatch: true).Fault);
-            Assert.Contains($"{path} cannot be read", log.FenceReason, StringComparison.Ordinal);
-            Assert.Contains($"had batches of {OrdersLog}", log.FenceReason, StringComparison.Ordinal);
+            Assert.Contains($"{OrdersLog} has batches in {path}", log.FenceReason, StringComparison.Ordinal);
         }
 
         File.Move(away, path);

@@ -124,13 +124,12 @@ public sealed class KeptFaultsTests : KeptStoreTests
             Write(store, store.Find(Orders)!);
             store.CheckpointOnce();
             store.CollectOnce();
+            Assert.Contains("is damaged", store.Find(Orders)!.FenceReason);
         }
 
         FlipBit(OrdersPlaces, position);
         await using var mended = Open(Options);
-        // The fence lasts, as after any damage to a segment.
-        Assert.Contains("is damaged", mended.Find(Orders)!.FenceReason);
-        Assert.Equal(Appended[Orders], HashesOf(mended.Find(Orders)!));
+        AssertWhole(mended.Find(Orders)!);
     }
 
     [Fact]
@@ -149,7 +148,7 @@ public sealed class KeptFaultsTests : KeptStoreTests
         time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.Equal(LogFault.Fenced, Read().Fault);
-        Assert.Contains(".kept cannot be read", log.FenceReason);
+        Assert.Contains(".kept, which is missing", log.FenceReason);
 
         LogRead Read() => log.Read(Offset.Zero, log.EndOffset, 8 << 20, atLeastOneBatch: true);
     }

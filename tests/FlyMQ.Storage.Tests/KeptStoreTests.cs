@@ -66,7 +66,7 @@ public abstract class KeptStoreTests : IDisposable
     }
 
     private protected static IEnumerable<string> HashesOf(IPartitionLog log) =>
-        log.ReadAll(Offset.Zero).Select(batch => HashOf(batch.Bytes));
+        log.ReadAll(log.StartOffset).Select(batch => HashOf(batch.Bytes));
 
     // The store stamps the offset and the epoch before these bytes.
     private static string HashOf(byte[] batch) => Convert.ToHexString(SHA256.HashData(batch.AsSpan(16)));
@@ -144,6 +144,8 @@ public abstract class KeptStoreTests : IDisposable
 
         public Action<string>? BeforeWrite { get; set; }
 
+        public ConcurrentDictionary<IFile, string> OpenFiles { get; } = [];
+
         public bool CanFreeRanges(string path) => OsFiles.Instance.CanFreeRanges(path);
 
         public override long FreeBytes(string path) => FreeBytesLeft ?? base.FreeBytes(path);
@@ -151,12 +153,20 @@ public abstract class KeptStoreTests : IDisposable
         public override IFile Open(string path, FileOpenMode mode, FileAccessHint hint = FileAccessHint.Buffered)
         {
             BeforeOpen?.Invoke(path);
-            return new DiskFile(this, path, base.Open(path, mode, hint));
+            var file = new DiskFile(this, path, base.Open(path, mode, hint));
+            OpenFiles[file] = path;
+            return file;
         }
 
         private sealed class DiskFile(Disk disk, string path, IFile file) : ForwardedFile(file), IFile
         {
             public bool TryFreeRanges(IEnumerable<(long Position, long Length)> ranges) => Inner.TryFreeRanges(ranges);
+
+            void IDisposable.Dispose()
+            {
+                disk.OpenFiles.TryRemove(this, out _);
+                Inner.Dispose();
+            }
 
             public override void Write(ReadOnlySpan<byte> source, long position)
             {

@@ -30,7 +30,10 @@ public sealed class OldJournalTests : IDisposable
             Append(store);
             if (stoppedCleanly)
             {
+                // An older version has left its records in the journal.
+                var files = Journal.ToDictionary(path => path, File.ReadAllBytes);
                 await store.CloseCleanlyAsync(CancellationToken.None);
+                files.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
             }
         }
 

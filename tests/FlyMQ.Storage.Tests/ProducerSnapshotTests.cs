@@ -125,14 +125,14 @@ public sealed class ProducerSnapshotTests : IDisposable
     public async Task A_start_after_a_clean_stop_keeps_the_segments_that_make_up_for_a_damaged_snapshot()
     {
         Dictionary<string, byte[]> segments;
-        await using (var store = Open())
+        await using (var store = Open(eraseSeconds: 0))
         {
             await DeleteRecordsBelowTornSnapshotAsync(store);
             segments = Directory.GetFiles(Path.GetDirectoryName(PathOfSnapshot)!, "*.log").ToDictionary(path => path, File.ReadAllBytes);
             await store.CloseCleanlyAsync(TestContext.Current.CancellationToken);
         }
 
-        // A stop does not wait for the thread that deletes files.
+        // A stop that is late does not wait for the thread that deletes files.
         segments.ToList().ForEach(segment => File.WriteAllBytes(segment.Key, segment.Value));
         var warnings = new LoggedLines();
         await using var again = Open(logger: warnings);
@@ -713,8 +713,9 @@ public sealed class ProducerSnapshotTests : IDisposable
         return log;
     }
 
-    private LogStore Open(IFiles? files = null, long minFreeBytes = 0, ILogger? logger = null) => LogStore.Open(
-        files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes }, _ => LogConfig.Default, TimeProvider.System, logger ?? NullLogger.Instance);
+    private LogStore Open(IFiles? files = null, long minFreeBytes = 0, ILogger? logger = null, int eraseSeconds = 10) => LogStore.Open(
+        files ?? _files, new LogStoreOptions { DataDir = _folder, Threads = false, MinFreeBytes = minFreeBytes, EraseAtStop = TimeSpan.FromSeconds(eraseSeconds) }, _ => LogConfig.Default,
+        TimeProvider.System, logger ?? NullLogger.Instance);
 
     private sealed class RefusingDisk : ForwardedFiles
     {

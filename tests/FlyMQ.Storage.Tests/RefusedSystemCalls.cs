@@ -11,8 +11,9 @@ internal static unsafe partial class RefusedSystemCalls
 
     private static readonly uint SyncFileRange = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 84u : 277u;
     private static readonly uint Map = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 222u : 9u;
+    private static readonly uint Flock = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 32u : 73u;
 
-    public const int NotPermitted = 1, NoMemory = 12, NotImplemented = 38, NeedsCleaning = 117;
+    public const int NotPermitted = 1, NoMemory = 12, NoLocks = 37, NotImplemented = 38, NeedsCleaning = 117;
 
     /// <param name="error">The error of the calls.</param>
     /// <param name="flags">Only calls with these flags fail; null when all do.</param>
@@ -22,6 +23,9 @@ internal static unsafe partial class RefusedSystemCalls
 
     /// <summary>Only calls of <c>mmap</c> for exactly so many bytes fail, so that the runtime still gets its memory.</summary>
     public static void MapFails(uint bytes, Action run) => Fails(Map, SecondArgumentAt, bytes, NoMemory, run);
+
+    /// <summary>As on NFS without its lock manager.</summary>
+    public static void FlockFails(Action run) => Fails(Flock, NumberAt, Flock, NoLocks, run);
 
     private static void Fails(uint call, uint wordAt, uint word, int error, Action run)
     {

@@ -627,6 +627,7 @@ internal sealed class ShardRunner<TShard> : IShardOwner
     private ShardContext Now()
     {
         var (earliestMs, latestMs) = TimeOfDay.Of(_time);
-        return new(NowMs, latestMs, _topics, _log.MaxRecordBytes) { Timestamp = _time.GetTimestamp(), DoubtMs = latestMs - earliestMs };
+        var startDoubtMs = earliestMs == latestMs ? 0 : TimeOfDay.TrustingStart(_time).EarliestMs - earliestMs;
+        return new(NowMs, latestMs, _topics, _log.MaxRecordBytes) { Timestamp = _time.GetTimestamp(), DoubtMs = latestMs - earliestMs, StartDoubtMs = startDoubtMs };
     }
 }

@@ -321,8 +321,13 @@ internal sealed class LedShare : IPartitionWatcher
 
     public ShareTime Now()
     {
-        var (earliestMs, latestMs) = TimeOfDay.Of(_parts.Time);
-        return new ShareTime((long)_parts.Time.GetElapsedTime(0).TotalMilliseconds, earliestMs, latestMs - earliestMs);
+        var wary = TimeOfDay.Of(_parts.Time);
+        // Otherwise every delay and back-off would last ten minutes after a night's pause.
+        var (earliestMs, latestMs) = wary.IsSure ? wary : TimeOfDay.TrustingStart(_parts.Time);
+        return new ShareTime((long)_parts.Time.GetElapsedTime(0).TotalMilliseconds, earliestMs, latestMs - earliestMs)
+        {
+            StartDoubtMs = Math.Max(0, earliestMs - wary.EarliestMs),
+        };
     }
 
     private async ValueTask<ErrorCode> UntilAsync(Func<ErrorCode?> outcomeOrNull, CancellationToken abandoned)

@@ -130,7 +130,7 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
     )
     {
         var configs = InheritedConfigs.ForRestore(catalog ?? image, source, settings.Configs, image);
-        var nowMs = TimeOfDay.Of(settings.Time).EarliestMs;
+        var nowMs = TimeOfDay.Of(settings.Time).LatestMs;
         var rules = HeldRules.Of(settings.Configs, image, source with { Configs = configs }, nowMs);
         return (configs, rules, InheritedConfigs.KeptFor(catalog ?? image, source.Id) is not null);
     }

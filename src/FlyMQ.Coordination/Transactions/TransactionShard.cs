@@ -154,10 +154,7 @@ public sealed class TransactionShard : ICoordinatorShard
         // Further partitions do not put off the time-out.
         if (before?.Status != TransactionStatus.Ongoing || state?.Status != TransactionStatus.Ongoing)
         {
-            _deadlines.Set(
-                id,
-                state is null ? long.MaxValue : context.NowMs + TimeLeftMs(state, context.EarliestUnixMs)
-            );
+            _deadlines.Set(id, state is null ? long.MaxValue : context.NowMs + TimeLeftMs(state, context));
         }
 
         if (state is { IsEnding: true })
@@ -174,7 +171,7 @@ public sealed class TransactionShard : ICoordinatorShard
     {
         foreach (var (id, state) in All)
         {
-            _deadlines.Set(id, context.NowMs + (state.IsEnding ? 0 : TimeLeftMs(state, context.EarliestUnixMs)));
+            _deadlines.Set(id, context.NowMs + (state.IsEnding ? 0 : TimeLeftMs(state, context)));
         }
     }
 
@@ -253,17 +250,18 @@ public sealed class TransactionShard : ICoordinatorShard
     }
 
     // The time of day counts only for what has passed before a load. A clock that was set back cannot prolong it.
-    private long TimeLeftMs(TransactionState state, long unixMs)
+    private long TimeLeftMs(TransactionState state, in ShardContext context)
     {
         if (state.IsEnding)
         {
             return RetryMs;
         }
 
-        var (sinceMs, allowedMs) =
+        // An abort deletes nothing that was committed, and readers would wait for it after each long pause.
+        var (unixMs, sinceMs, allowedMs) =
             state.Status == TransactionStatus.Ongoing
-                ? (state.StartedMs, state.TimeoutMs)
-                : (state.UpdatedMs, _options.IdExpirationMs);
+                ? (context.EarliestUnixMs + context.StartDoubtMs, state.StartedMs, state.TimeoutMs)
+                : (context.EarliestUnixMs, state.UpdatedMs, _options.IdExpirationMs);
         return Math.Clamp(allowedMs - (unixMs - sinceMs), 0, allowedMs);
     }
 

@@ -2,8 +2,8 @@ namespace FlyMQ.Files.Clocks;
 
 /// <summary>
 /// A node's clock, which compares the time of day with the monotonic clock. It believes a jump only once that has
-/// lasted for <see cref="ProbationMs"/>, and other nodes can outvote it. Only <see cref="TimeOfDay"/> shows the doubt.
-/// Any thread may read it.
+/// lasted for <see cref="ProbationMs"/>, and other nodes can outvote it. The time since the last run is such a jump too.
+/// Only <see cref="TimeOfDay"/> shows the doubt. Any thread may read it.
 /// </summary>
 internal sealed class SteadyClock : TimeProvider
 {
@@ -14,6 +14,7 @@ internal sealed class SteadyClock : TimeProvider
 
     private readonly TimeProvider _system;
     private readonly long _started;
+    private readonly StartJump? _start;
     private readonly Lock _gate = new();
 
     // The believed time of day at the start, and the one that a jump implies. Both are written under the lock.
@@ -22,11 +23,13 @@ internal sealed class SteadyClock : TimeProvider
     private volatile PeerClocks? _peers;
 
     /// <param name="hasPeers">Nothing expires until another node was heard.</param>
-    public SteadyClock(TimeProvider system, bool hasPeers = false)
+    /// <param name="last">Null for a node that has never run.</param>
+    public SteadyClock(TimeProvider system, bool hasPeers = false, LastTime? last = null)
     {
         _peers = hasPeers ? PeerClocks.None : null;
         (_system, _started) = (system, system.GetTimestamp());
         _originMs = system.GetUtcNow().ToUnixTimeMilliseconds();
+        _start = last is { } known ? StartJump.Of(known, _originMs) : null;
     }
 
     public long UptimeMs => (long)_system.GetElapsedTime(_started).TotalMilliseconds;
@@ -44,11 +47,17 @@ internal sealed class SteadyClock : TimeProvider
 
     public TimeOfDay Read() => _peers?.Correct(ReadOwn(), UptimeMs) ?? ReadOwn();
 
+    /// <summary>Believes the time of the start. For work that is due at a time, and deletes nothing.</summary>
+    public TimeOfDay ReadTrustingStart() => _peers?.Correct(ReadRun(), UptimeMs) ?? ReadRun();
+
+    public LastTime ForNextRun() =>
+        _start?.ForNextRun(ReadRun().EarliestMs, UptimeMs) ?? LastTime.At(ReadRun().EarliestMs);
+
     /// <summary>Notes the <see cref="ReadOwn"/> of another node.</summary>
     /// <returns>True if all nodes that were heard contradict this clock.</returns>
     public bool Hear(int node, TimeOfDay told)
     {
-        var (own, uptimeMs) = (ReadOwn(), UptimeMs);
+        var (own, uptimeMs) = (ReadRun(), UptimeMs);
         lock (_gate)
         {
             _peers = (_peers ?? PeerClocks.None).With(node, told, uptimeMs);
@@ -59,7 +68,16 @@ internal sealed class SteadyClock : TimeProvider
     /// <summary>Without regard to other nodes.</summary>
     public TimeOfDay ReadOwn()
     {
-        var (shownMs, uptimeMs) = (_system.GetUtcNow().ToUnixTimeMilliseconds(), UptimeMs);
+        var uptimeMs = UptimeMs;
+        var time = ReadRun(uptimeMs);
+        return _start?.Widen(time, uptimeMs) ?? time;
+    }
+
+    private TimeOfDay ReadRun() => ReadRun(UptimeMs);
+
+    private TimeOfDay ReadRun(long uptimeMs)
+    {
+        var shownMs = _system.GetUtcNow().ToUnixTimeMilliseconds();
         var stepMs = Math.Abs(shownMs - uptimeMs - Volatile.Read(ref _originMs));
         return stepMs < ToleranceMs / 10 && _jump is null ? TimeOfDay.Exactly(shownMs) : Judge(shownMs, uptimeMs);
     }

@@ -14,5 +14,9 @@ internal readonly record struct TimeOfDay(long EarliestMs, long LatestMs)
     public static TimeOfDay Of(TimeProvider time) =>
         time is SteadyClock steady ? steady.Read() : Exactly(time.GetUtcNow().ToUnixTimeMilliseconds());
 
+    /// <inheritdoc cref="SteadyClock.ReadTrustingStart"/>
+    public static TimeOfDay TrustingStart(TimeProvider time) =>
+        time is SteadyClock steady ? steady.ReadTrustingStart() : Of(time);
+
     public static TimeOfDay Exactly(long unixMs) => new(unixMs, unixMs);
 }

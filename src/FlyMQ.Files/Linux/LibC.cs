@@ -22,7 +22,7 @@ internal static partial class LibC
     public const int LockExclusive = 2, LockNonBlocking = 4, KeepSize = 1, PunchHole = 2, SeekData = 3, WillNeed = 3, NotNeeded = 4, WantsHugePages = 14;
     public const int ReadAndWritePages = 0x1 | 0x2, PrivateMemory = 0x2 | 0x20;
     public const uint AwaitWriting = 1, StartWriting = 2;
-    public const int NotPermitted = 1, AccessDenied = 13, InvalidArgument = 22, SystemFileLimit = 23, ProcessFileLimit = 24, NoSpace = 28, NotSeekable = 29, NotImplemented = 38, NotSupported = 95, QuotaExceeded = 122;
+    public const int NotPermitted = 1, WouldBlock = 11, AccessDenied = 13, InvalidArgument = 22, SystemFileLimit = 23, ProcessFileLimit = 24, NoSpace = 28, NotSeekable = 29, NotImplemented = 38, NotSupported = 95, QuotaExceeded = 122;
 
     // These two differ between processor architectures.
     public static readonly int Direct = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x10000 : 0x4000;
@@ -43,7 +43,7 @@ internal static partial class LibC
     public static partial int Syncfs(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
-    public static partial int Flock(int descriptor, int operation);
+    public static partial int Flock(SafeHandle descriptor, int operation);
 
     [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     public static partial int SyncFileRange(SafeHandle descriptor, long offset, long length, uint flags);
@@ -93,6 +93,11 @@ internal static partial class LibC
     public static bool KeepsWriteErrors(SafeHandle file) => IsOnExt4OrXfs(file);
 
     public static bool IsOnExt4OrXfs(string path) => FileSystemOf(path).Type is Ext4 or Xfs;
+
+    public static bool IsOnXfs(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type == Xfs;
+
+    /// <inheritdoc cref="IFile.HasOtherHandles"/>
+    public static bool HasOtherHandles(SafeHandle file) => IsOnExt4OrXfs(file) && !IsOnlyHandle(file) && LastError == WouldBlock;
 
     private static bool IsOnExt4OrXfs(SafeHandle file) => Fstatfs(file, out var found) == 0 && found.Type is Ext4 or Xfs;
 

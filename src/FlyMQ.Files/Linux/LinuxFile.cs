@@ -6,7 +6,10 @@ namespace FlyMQ.Files.Linux;
 
 internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
 {
+    private const long PageBytes = 4096;
+
     private bool? _reportsToSync;
+    private bool? _isOnXfs;
 
     public long Length => RandomAccess.GetLength(handle);
 
@@ -139,6 +142,18 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
+    public void AppendHole(long position, long length)
+    {
+        Truncate(position + length);
+        // XFS allocates ahead of a growing file, and keeps what the end has passed. A failure costs only that room.
+        if ((_isOnXfs ??= LibC.IsOnXfs(handle)) && PageAbove(position + length) - PageAbove(position) is > 0 and var bytes)
+        {
+            _ = LibC.Fallocate(handle, LibC.PunchHole | LibC.KeepSize, PageAbove(position), bytes);
+        }
+    }
+
+    public bool HasOtherHandles() => LibC.HasOtherHandles(handle);
+
     public FilePlace PlaceOf(string path)
     {
         var own = LibC.IdentityOf(handle, path);
@@ -156,16 +171,27 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
 
         using var cached = CachedPages.AreVisible && Length > 0 ? new CachedPages(handle, path, Length) : null;
         var isWhole = true;
-        // A hole that is there already costs no write. After the last data there may be room that was only reserved.
-        foreach (var (position, length) in ranges.Where(range => LibC.Seek(handle, range.Position, LibC.SeekData) < range.Position + range.Length))
+        // All are dropped from the cache first. An overwritten part of a page is dirty, and would hold its neighbours there.
+        List<(long Position, long Length)> due = [];
+        foreach (var range in ranges.Select(range => StillToFree(range.Position, range.Position + range.Length)).Where(range => range.Length > 0))
         {
-            if (cached?.TryDrop(position, length) == false)
+            if (cached?.TryDrop(range.Position, range.Length) == false)
             {
                 isWhole = false;
             }
-            else if (LibC.Fallocate(handle, LibC.PunchHole | LibC.KeepSize, position, length) != 0)
+            else
             {
-                return LibC.LastError is LibC.NoSpace or LibC.QuotaExceeded ? false : throw LibC.Failure("fallocate", path);
+                due.Add(range);
+            }
+        }
+
+        foreach (var (position, length) in due)
+        {
+            // A part of a page needs room if another file shares it, and then the whole pages have to make some.
+            if (!TryPunch(position, position + length))
+            {
+                isWhole = false;
+                _ = TryPunch(PageAbove(position), (position + length) & -PageBytes);
             }
         }
 
@@ -179,6 +205,24 @@ internal sealed class LinuxFile(string path, SafeFileHandle handle) : IFile
     }
 
     public void Dispose() => handle.Dispose();
+
+    private static long PageAbove(long position) => (position + PageBytes - 1) & -PageBytes;
+
+    // A hole that is there already costs no write. After the last data there may be room that was only reserved.
+    private (long Position, long Length) StillToFree(long position, long end)
+    {
+        var (first, last) = (PageAbove(position), end & -PageBytes);
+        return first >= last ? (position, end - position) : LibC.Seek(handle, first, LibC.SeekData) switch
+        {
+            < 0 => (first, last - first),
+            var data when data < last => (position, end - position),
+            _ => (position, 0),
+        };
+    }
+
+    private bool TryPunch(long position, long end) =>
+        end <= position || LibC.Fallocate(handle, LibC.PunchHole | LibC.KeepSize, position, end - position) == 0
+            || (LibC.LastError is LibC.NoSpace or LibC.QuotaExceeded ? false : throw LibC.Failure("fallocate", path));
 
     private StorageFullException NoRoom(IOException cause) => new($"No room for more in {path}.", cause);
 

@@ -180,14 +180,23 @@ internal sealed class LinuxFiles : ISystemFiles
     {
         var descriptor = LibC.Open(path, LibC.ReadWrite | LibC.Create | LibC.CloseOnExec, 0b110_100_100);
         var handle = Opened(descriptor, path, mayBeNew: true);
-        if (LibC.Flock(descriptor, LibC.LockExclusive | LibC.LockNonBlocking) == 0)
+        var isLocked = false;
+        try
         {
-            return handle;
+            isLocked = TryConfirmLock(handle, path);
+            return isLocked ? handle : null;
         }
-
-        handle.Dispose();
-        return null;
+        finally
+        {
+            if (!isLocked)
+            {
+                handle.Dispose();
+            }
+        }
     }
+
+    public bool TryConfirmLock(SafeFileHandle file, string path) =>
+        LibC.Flock(file, LibC.LockExclusive | LibC.LockNonBlocking) == 0 || (LibC.LastError == LibC.WouldBlock ? false : throw LibC.Failure("flock", path));
 
     private static void Guard(Action action, string path)
     {

@@ -10,6 +10,7 @@ internal static class SystemErrors
         Win32HandleDiskFull = Win32 | 39,
         Win32DiskFull = Win32 | 112;
     private const int AccessDenied = 13,
+        CrossDevice = 18,
         InvalidArgument = 22,
         SystemFileLimit = 23,
         ProcessFileLimit = 24,
@@ -32,6 +33,9 @@ internal static class SystemErrors
     /// <summary>Another handle has the file, and one of the two does not share it.</summary>
     public static bool IsHeldByAnother(Exception error) =>
         error.HResult == Win32SharingViolation || error.HResult == WouldBlock;
+
+    /// <summary>What a rename answers between two disks, and for a folder in a lower layer of overlayfs.</summary>
+    public static bool IsCrossDevice(Exception error) => error.HResult == CrossDevice;
 
     /// <summary>What Windows answers to a rename or a deletion while another program has the file open.</summary>
     public static bool MayBeInUse(Exception error) => error.HResult is Win32SharingViolation or Win32AccessDenied;

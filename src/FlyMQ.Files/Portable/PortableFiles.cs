@@ -1,5 +1,6 @@
 #pragma warning disable RS0030 // The seam is the one place that touches the system.
 using FlyMQ.Files.Platforms;
+using Microsoft.Win32.SafeHandles;
 
 namespace FlyMQ.Files.Portable;
 
@@ -123,6 +124,17 @@ internal sealed class PortableFiles(Action<string>? changing = null) : ISystemFi
         {
             return null;
         }
+    }
+
+    // The lock holds if it keeps a second handle out.
+    public bool TryConfirmLock(SafeFileHandle file, string path)
+    {
+        using var second = TryLock(path);
+        return second is null
+            ? true
+            : throw new IOException(
+                $"The file system has no locks for {path}, or DOTNET_SYSTEM_IO_DISABLEFILELOCKING switches them off"
+            );
     }
 
     public void GiveToGroup(string path, string group) =>

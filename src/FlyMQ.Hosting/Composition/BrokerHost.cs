@@ -13,7 +13,6 @@ using FlyMQ.Broker;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
-using FlyMQ.Files.Clocks;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
@@ -64,6 +63,7 @@ internal sealed class BrokerHost : IRunningBroker
     private AuditTrail? _audit;
     private bool _hasNewAdmin;
     private AuditHeads? _auditHeads;
+    private LastTimeFile? _lastTime;
     private MemoryGuard? _guard;
     private ClusterWatch? _clusterWatch;
     private LogStore _logs = null!;
@@ -108,7 +108,10 @@ internal sealed class BrokerHost : IRunningBroker
         var host = new BrokerHost(failed, files, embedding);
         try
         {
-            await host.RunAsync(options, loggers, levels, watch, new SteadyClock(time, options.Cluster.IsCluster), cancellation);
+            var logger = loggers.CreateLogger("FlyMQ.Server");
+            var clock = LastTimeFile.ClockOf(files, options.DataDir, time, options.Cluster.IsCluster, logger);
+            await host.RunAsync(options, loggers, levels, watch, clock, cancellation);
+            host._lastTime = new LastTimeFile(files, options.DataDir, clock, logger);
             return host;
         }
         catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)
@@ -132,6 +135,7 @@ internal sealed class BrokerHost : IRunningBroker
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
             FencedLogs = _logs.FencedLogs,
+            DamagedLogs = _logs.DamagedLogs,
             GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,
             FailedTransactionShards = _broker.FailedTransactionShards,
@@ -180,6 +184,7 @@ internal sealed class BrokerHost : IRunningBroker
         {
             // Also when clients would not go: what they were told is on disk, and the next start is quicker for it.
             await _logs.CloseCleanlyAsync(CancellationToken.None);
+            await _lastTime!.StopAsync();
         }
 
         if (_logs.Failure is { } failure)
@@ -226,6 +231,8 @@ internal sealed class BrokerHost : IRunningBroker
         {
             await _metadata.DisposeAsync();
         }
+
+        await EndAsync(_lastTime);
     }
 
     private static Task EndAsync(IAsyncDisposable? exporter) => exporter is null ? Task.CompletedTask : exporter.DisposeAsync().AsTask();
@@ -290,6 +297,7 @@ internal sealed class BrokerHost : IRunningBroker
         {
             OpenLogFiles = options.Schemas.Enabled ? handles.LogFilesBesideRegistry : handles.LogFiles,
             LimitNow = _guard.LimitNow, CleanerNow = new CleanerSettings(configs, _metadata, options.Storage.Cleaner).Now,
+            EraseAtStop = TimeSpan.FromMilliseconds(options.Shutdown.TimeoutMs / 3),
             HasKeptFormat = () => identity.TryMarkCurrent(_metadata.Image),
         };
         LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(

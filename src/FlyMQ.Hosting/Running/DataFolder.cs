@@ -40,6 +40,7 @@ internal sealed class DataFolder : IDisposable
         {
             FolderRights.RequireUsable(full);
             var file = new FileStream(name, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+            RequireLocked(file, full, name);
             Platform.Files.GiveToFolderOwner(name);
             WriteProcessId(file);
             return new DataFolder(full, file);
@@ -50,7 +51,7 @@ internal sealed class DataFolder : IDisposable
         }
         catch (IOException error) when (SystemErrors.IsHeldByAnother(error))
         {
-            throw new StartException($"The data folder {full} belongs to another broker that runs (it holds {name}). Stop it, or choose another folder with --data_dir.", error);
+            throw new StartException(InUse(full, name), error);
         }
         catch (IOException error)
         {
@@ -59,6 +60,30 @@ internal sealed class DataFolder : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
+
+    private static string InUse(string folder, string name) =>
+        $"The data folder {folder} belongs to another broker that runs (it holds {name}). Stop it, or choose another folder with --data_dir.";
+
+    private static void RequireLocked(FileStream file, string folder, string name)
+    {
+        string problem;
+        try
+        {
+            if (Platform.Files.TryConfirmLock(file.SafeFileHandle, name))
+            {
+                return;
+            }
+
+            problem = InUse(folder, name);
+        }
+        catch (IOException error)
+        {
+            problem = $"The data folder {folder} cannot be locked against a second broker: {error.Message}. Mount it with locks, or choose another folder with --data_dir.";
+        }
+
+        file.Dispose();
+        throw new StartException(problem);
+    }
 
     private static void WriteProcessId(FileStream file)
     {

@@ -162,6 +162,8 @@ internal static class HealthRules
         { FencedLogs: 1 } => new Problem("logs_fenced", "1 partition log takes no more writes; the broker's log says which and why.", Severe: false),
         { FencedLogs: > 1 and var fenced } => new Problem(
             "logs_fenced", string.Create(CultureInfo.InvariantCulture, $"{fenced} partition logs take no more writes; the broker's log says which and why."), Severe: false),
+        { DamagedLogs: > 0 and var damaged } => new Problem(
+            "logs_damaged", string.Create(CultureInfo.InvariantCulture, $"Partition logs with a missing or damaged file: {damaged}. The broker's log says which."), Severe: false),
         { TieringStoppage: { } reason } => new Problem("tiering_stopped", $"{reason} Records of tiered topics stay on the disk.", Severe: false),
         { HasTieringFailed: true } => new Problem("tiering_failing", "Tiered storage has had a failure in the last two minutes; the broker's log says which and why.", Severe: false),
         { IsMirrorFailing: true } => new Problem("mirror_failing", "A mirror does not follow its source; flymq-cli mirror status says why.", Severe: false),

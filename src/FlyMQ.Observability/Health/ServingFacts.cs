@@ -20,6 +20,9 @@ public sealed record ServingFacts
     /// <summary>Logs that take no more writes.</summary>
     public int FencedLogs { get; init; }
 
+    /// <summary>Logs that take writes, although a file of theirs is missing or damaged.</summary>
+    internal int DamagedLogs { get; init; }
+
     /// <summary>Partitions of <c>__consumer_offsets</c> that this broker leads.</summary>
     public int GroupShards { get; init; }
 

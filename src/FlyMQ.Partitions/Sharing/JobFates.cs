@@ -85,7 +85,7 @@ internal sealed class JobFates(WindowState state, ShareCounters counters)
     /// <summary>Lets a waiting record die if it has expired, or if the limit was lowered below its deliveries.</summary>
     public bool TryGiveUp(ref WindowRecord record, ShareTime now)
     {
-        var hasExpired = record.ExpiresMs > 0 && now.UnixMs >= record.ExpiresMs;
+        var hasExpired = record.ExpiresMs > 0 && now.UnixMs - now.StartDoubtMs >= record.ExpiresMs;
         if (!hasExpired && record.Deliveries < Rules.DeliveryLimit)
         {
             return false;

@@ -9,7 +9,7 @@ internal static class FileCopy
 
     /// <summary>Writes the first bytes of a file to a new one, without a flush.</summary>
     /// <param name="length">At most so many. The broker may cut off bytes that no checkpoint covers.</param>
-    public static void Write(IFiles files, IFile source, long length, string target)
+    public static void Write(IFiles files, IFile source, long length, string target, BatchCheck? check = null)
     {
         using var copy = files.Open(target, FileOpenMode.CreateNew);
         using var buffer = MemoryPool<byte>.Shared.Rent(PieceBytes);
@@ -17,6 +17,7 @@ internal static class FileCopy
         {
             var piece = buffer.Memory.Span[..(int)Math.Min(PieceBytes, length - position)];
             var read = source.Read(piece, position);
+            check?.Add(piece[..read]);
             copy.Write(piece[..read], position);
             if (read < piece.Length)
             {

@@ -58,7 +58,8 @@ public sealed class FolderSnapshot
     private void CopyTo(string target, PinnedKept kept, long keptFreeBytes)
     {
         using var top = PinTop();
-        using (var journal = new PinnedJournal(_files, StoreCheckpoint.Read(_files, _source)))
+        var checkpoint = StoreCheckpoint.Read(_files, _source);
+        using (var journal = new PinnedJournal(_files, checkpoint))
         {
             PinAll(top, kept, journal);
             journal.CopyTo(Path.Combine(target, JournalFolder));
@@ -75,9 +76,9 @@ public sealed class FolderSnapshot
         {
             try
             {
-                folder.CopyTo(Path.Combine(target, name), kept);
+                folder.CopyTo(Path.Combine(target, name), kept, checkpoint);
             }
-            catch (EndOfStreamException lost)
+            catch (Exception lost) when (lost is EndOfStreamException or InvalidDataException or DamagedLogException)
             {
                 throw new IOException(
                     $"{name} has lost records: {lost.Message} Bring that file back, or delete those records.",

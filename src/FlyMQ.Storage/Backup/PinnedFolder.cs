@@ -1,5 +1,9 @@
+using System.Globalization;
 using FlyMQ.Files;
+using FlyMQ.Records;
+using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Kept;
+using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Backup;
@@ -74,9 +78,18 @@ internal sealed class PinnedFolder(IFiles files) : IDisposable
     public byte[] BytesOf(string name) => _read.Find(file => file.Name == name).Bytes ?? [];
 
     /// <summary>Writes the files without a flush. Segments get their kept batches, and so need no places.</summary>
-    public void CopyTo(string target, IKeptBytes kept)
+    /// <param name="checkpoint">The store's. It says which segments have kept batches, even if their places are gone.</param>
+    /// <exception cref="InvalidDataException">Such a segment lacks a batch.</exception>
+    public void CopyTo(string target, IKeptBytes kept, StoreCheckpoint? checkpoint = null)
     {
         files.CreateFolderUnsynced(target);
+        foreach (var (name, bytes) in _read)
+        {
+            using var copy = files.Open(Path.Combine(target, name), FileOpenMode.CreateNew);
+            copy.Write(bytes, 0);
+        }
+
+        var covered = checkpoint is null ? [] : CoveredBytesOfKept(target, checkpoint);
         var places = _open
             .Where(file => LogFileNames.TryParse(file.Name, LogFileNames.Places, out _))
             .ToDictionary(file => file.Name, file => file.File);
@@ -92,13 +105,8 @@ internal sealed class PinnedFolder(IFiles files) : IDisposable
                 whole.Attach(ofSegment, length);
             }
 
-            FileCopy.Write(files, whole, length, Path.Combine(target, name));
-        }
-
-        foreach (var (name, bytes) in _read)
-        {
-            using var copy = files.Open(Path.Combine(target, name), FileOpenMode.CreateNew);
-            copy.Write(bytes, 0);
+            var check = covered.TryGetValue(name, out var coveredBytes) ? new BatchCheck(name, coveredBytes) : null;
+            FileCopy.Write(files, whole, length, Path.Combine(target, name), check);
         }
     }
 
@@ -106,6 +114,35 @@ internal sealed class PinnedFolder(IFiles files) : IDisposable
     {
         _open.ForEach(file => file.File.Dispose());
         _open.Clear();
+    }
+
+    // By the names of the log files. The small files are read from the copy, because the broker may have changed its own.
+    private Dictionary<string, long> CoveredBytesOfKept(string copy, StoreCheckpoint ofStore)
+    {
+        if (PartitionMetadataFile.Read(files, copy) is not { } topicId)
+        {
+            return [];
+        }
+
+        // A stray has a checkpoint of its own.
+        var lines = StoreCheckpoint.Read(files, copy).Logs.Values.ToList();
+        var name = Path.GetFileName(copy);
+        if (
+            int.TryParse(name.AsSpan(name.LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out var partition)
+            && ofStore.Logs.TryGetValue(new TopicIdPartition(topicId, partition), out var known)
+        )
+        {
+            lines = [known];
+        }
+
+        // A swap takes the old segment's places first, and the start of the copy finishes it.
+        var replaced = _read
+            .Where(file => _open.Exists(other => other.Name == SwapFile.NameOfLog(file.Name)))
+            .Select(file => SwapRecord.Decode(file.Bytes)?.Base);
+        return lines
+            .SelectMany(NotedPlaces.NotesOf)
+            .ExceptBy(replaced, note => note.Base)
+            .ToDictionary(note => LogFileNames.Of(note.Base, LogFileNames.Log), note => note.Bytes);
     }
 
     private void Add(string folder, string name, bool isInMemory)

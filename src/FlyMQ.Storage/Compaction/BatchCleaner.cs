@@ -1,3 +1,4 @@
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Compaction;
@@ -122,6 +123,12 @@ internal sealed class BatchCleaner(
         if (!header.HasDeleteHorizon && header.NextOffset > rules.CleanOnOthers)
         {
             Removals = Removals.And(PendingRemovals.None with { OnceClean = header.NextOffset });
+            return null;
+        }
+
+        if (!header.HasDeleteHorizon && rules.IsTimeInDoubt)
+        {
+            Removals = Removals.And(PendingRemovals.None with { AtMs = rules.NowMs + SteadyClock.ProbationMs });
             return null;
         }
 

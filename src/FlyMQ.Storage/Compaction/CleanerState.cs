@@ -10,6 +10,7 @@ internal sealed class CleanerState
     private long _checkpointedStart;
     private long _checkpointedBelow;
     private long _snapshotAt;
+    private long _erasedBelow;
     private int _truncations;
 
     /// <summary>Replaced under the log's gate.</summary>
@@ -49,6 +50,22 @@ internal sealed class CleanerState
 
     /// <summary>The cleaner's. The timestamp of the last failure.</summary>
     public long? FailedAt { get; set; }
+
+    /// <summary>The cleaner's. Its last pass has met a damaged batch.</summary>
+    public bool HasPassFoundDamage { get; set; }
+
+    /// <summary>The cleaner's. The same of its last rewrite.</summary>
+    public bool HasRewriteFoundDamage { get; set; }
+
+    /// <summary>The cleaner's. No segment has a record below this offset, as far as this process has looked.</summary>
+    public Offset ErasedBelow
+    {
+        get => new(Volatile.Read(ref _erasedBelow));
+        set => Volatile.Write(ref _erasedBelow, value.Value);
+    }
+
+    /// <summary>The settler's. The log's start when it last planned rewrites.</summary>
+    public Offset SeenStart { get; set; }
 
     /// <summary>Called by the settler, and at start.</summary>
     public void Checkpointed(Offset start, Offset lastSegment, Offset snapshot)

@@ -1,3 +1,4 @@
+using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Storage.Segments;
 
@@ -30,7 +31,7 @@ internal sealed class CleaningPass(
     /// <exception cref="RecordsGoneException">The log was cut, or has lost a segment.</exception>
     /// <exception cref="IOException"/>
     /// <exception cref="CorruptRecordException"/>
-    public bool Run(CleanerOptions options, CompactionConfig config, SipHash hash, long nowMs, bool removalsAreDue)
+    public bool Run(CleanerOptions options, CompactionConfig config, SipHash hash, TimeOfDay now, bool removalsAreDue)
     {
         // First, so that the newest batches of busy producers are committed once the keys are mapped.
         if (log.Listener?.CurrentProducers() is not { } producers)
@@ -63,11 +64,14 @@ internal sealed class CleaningPass(
             cleanOnAll,
             limits.CleanOnOthers,
             _state.SnapshotAt,
-            nowMs,
+            now.EarliestMs,
             config.DeleteRetentionMs,
             options.MaxOpenedBytes,
             limits.KeepsTransactions
-        );
+        )
+        {
+            IsTimeInDoubt = !now.IsSure,
+        };
         var known = new KnownProducers(producers, Offset.Max(limits.HighWatermark, log.HighWatermark));
         using var cleaner = new BatchCleaner(rules, keys, transactions, known);
         for (var next = 0; next < plan.Segments.Length && plan.Segments[next].BaseOffset < upTo; )

@@ -22,4 +22,8 @@ internal sealed record CleaningRules(
     long DeleteRetentionMs,
     int MaxOpenedBytes,
     bool KeepsTransactions
-);
+)
+{
+    /// <summary>It may be later than <see cref="NowMs"/>, so no delete horizon is stored yet.</summary>
+    public bool IsTimeInDoubt { get; init; }
+}

@@ -25,6 +25,7 @@ internal sealed class LogCleaner(
 
     private readonly Lock _starting = new();
     private readonly ManualResetEventSlim _stopping = new();
+    private readonly ConcurrentQueue<Action> _asked = new();
     private Task _thread = Task.CompletedTask;
     private long _lastLook = store.Time.GetTimestamp();
     private volatile bool _wantsCheckpoint;
@@ -49,10 +50,10 @@ internal sealed class LogCleaner(
         var isDue = followsCheckpoint || store.Time.GetElapsedTime(_lastLook).TotalMilliseconds >= Options.BackoffMs;
         lock (_starting)
         {
-            if (isDue && _thread.IsCompleted && !_stopping.IsSet)
+            if ((isDue || !_asked.IsEmpty) && _thread.IsCompleted && !_stopping.IsSet)
             {
                 (_lastLook, _awaitsCheckpoint) = (store.Time.GetTimestamp(), false);
-                if (logs.Any(log => IsOrWasCompacted(log.Value)))
+                if (!_asked.IsEmpty || logs.Any(log => IsOrWasCompacted(log.Value)))
                 {
                     _thread = store.OnOwnThreadAsync(() => Run(mayAskForCheckpoint: !followsCheckpoint));
                 }
@@ -60,6 +61,52 @@ internal sealed class LogCleaner(
         }
 
         return false;
+    }
+
+    /// <summary>Runs work that replaces segments between two passes, because a log has one swap at a time. Any thread.</summary>
+    /// <returns>Cancelled if the store closes first.</returns>
+    public Task RunAsync(Action<IoThrottle> work)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_starting)
+        {
+            if (_stopping.IsSet)
+            {
+                return Task.FromCanceled(new CancellationToken(canceled: true));
+            }
+
+            _asked.Enqueue(Run);
+        }
+
+        if (options.Threads)
+        {
+            store.WakeSettler();
+        }
+        else
+        {
+            RunAsked();
+        }
+
+        return done.Task;
+
+        void Run()
+        {
+            try
+            {
+                Wait(TimeSpan.Zero);
+                work(new IoThrottle(store.Time, () => Options.MaxBytesPerSecond, Wait));
+                done.SetResult();
+            }
+            catch (OperationCanceledException)
+            {
+                done.SetCanceled();
+            }
+            catch (Exception e)
+            {
+                store.Events.CleanerFailed(e);
+                done.SetException(e);
+            }
+        }
     }
 
     /// <summary>Gives each log that needs it one pass, the dirtiest first.</summary>
@@ -76,6 +123,7 @@ internal sealed class LogCleaner(
         }
 
         _thread.GetAwaiter().GetResult();
+        RunAsked();
     }
 
     public void Dispose() => _stopping.Dispose();
@@ -86,6 +134,7 @@ internal sealed class LogCleaner(
         {
             for (var goesOn = true; goesOn; )
             {
+                RunAsked();
                 goesOn = CleanOnce(out var needsCheckpoint);
                 // Once for each backoff, or a busy log with small segments would cause one checkpoint after the other.
                 if (needsCheckpoint && mayAskForCheckpoint)
@@ -102,6 +151,14 @@ internal sealed class LogCleaner(
         catch (Exception e)
         {
             store.Events.CleanerFailed(e);
+        }
+    }
+
+    private void RunAsked()
+    {
+        while (_asked.TryDequeue(out var work))
+        {
+            work();
         }
     }
 
@@ -123,6 +180,7 @@ internal sealed class LogCleaner(
             {
                 hasCleaned |= Clean(log, truncations, ref lacksCheckpoint);
                 state.FailedAt = null;
+                state.HasPassFoundDamage = false;
                 Report(log, BlockOf(state), cause: null);
             }
             catch (Exception e) when (IsOvertaken(log, truncations, e))
@@ -132,8 +190,9 @@ internal sealed class LogCleaner(
             catch (Exception e) when (e is not OperationCanceledException)
             {
                 NoteFailure(log, e);
-                if (e is DamagedLogException)
+                if (e is DamagedLogException && !log.TryFenceForLostKept())
                 {
+                    state.HasPassFoundDamage = true;
                     log.Listener?.OnCleanerFoundDamage(e.Message);
                 }
             }
@@ -165,12 +224,14 @@ internal sealed class LogCleaner(
 
         NoteBlock(log.State, limits);
 
-        // A pass both deletes by the time and stores it, so it waits while the clock is in doubt.
-        if (TimeOfDay.Of(store.Time) is not { IsSure: true, LatestMs: var nowMs })
+        // A pass both deletes by the time and stores it, so it waits after a jump of the clock. After a long pause it
+        // goes on, or a node with short runs would never compact. It then deletes by the earliest time, and stores none.
+        if (TimeOfDay.TrustingStart(store.Time) is not { IsSure: true, LatestMs: var nowMs })
         {
             return false;
         }
 
+        var now = TimeOfDay.Of(store.Time);
         var state = log.State.Cleaner;
         var overdue = OverdueUpTo(log, limits.Goal, config);
         var isOpenOverdue =
@@ -190,7 +251,10 @@ internal sealed class LogCleaner(
         }
 
         var progress = state.Progress;
-        var removalsAreDue = progress.Removals.AreDue(nowMs, Offset.Min(progress.CleanUpTo, limits.CleanOnOthers));
+        var removalsAreDue = progress.Removals.AreDue(
+            now.EarliestMs,
+            Offset.Min(progress.CleanUpTo, limits.CleanOnOthers)
+        );
         var plan = PlanBelow(last.BaseOffset);
         state.Figures = state.Figures with { DirtyRatio = plan.DirtyRatio };
         if (plan.Segments.Length > 0 && plan.EndOf(0) <= log.State.NextStart)
@@ -206,7 +270,7 @@ internal sealed class LogCleaner(
             plan = PlanBelow(state.CheckpointedBelow);
         }
 
-        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, nowMs, HasOldWork(plan));
+        return IsDue(plan) && RunPass(log, config, plan, limits, truncations, now, HasOldWork(plan));
 
         // A log that an earlier release has cleaned gets one pass that makes its batches plain.
         bool HasOldWork(CleaningPlan plan) =>
@@ -220,7 +284,7 @@ internal sealed class LogCleaner(
                 progress.CleanUpTo,
                 limits.LastStableOffset,
                 config,
-                nowMs
+                now.EarliestMs
             );
 
         bool IsDue(CleaningPlan plan) =>
@@ -252,7 +316,7 @@ internal sealed class LogCleaner(
         CleaningPlan plan,
         CleaningLimits limits,
         int truncations,
-        long nowMs,
+        TimeOfDay now,
         bool removalsAreDue
     )
     {
@@ -261,7 +325,7 @@ internal sealed class LogCleaner(
         var pass = new CleaningPass(store, log, plan, limits, truncations, throttle, Commit);
         try
         {
-            if (!pass.Run(Options, config, new SipHash(NewSecret(), NewSecret()), nowMs, removalsAreDue))
+            if (!pass.Run(Options, config, new SipHash(NewSecret(), NewSecret()), now, removalsAreDue))
             {
                 return false;
             }

@@ -36,8 +36,8 @@ internal sealed class SegmentReader : IDisposable
 
     public RecordBatchHeader Header { get; private set; }
 
-    /// <summary>The position of the current batch.</summary>
-    public long Position { get; private set; }
+    /// <summary>The position of the current batch. It may be set to another one than the first before the reading begins.</summary>
+    public long Position { get; set; }
 
     public bool IsAtLast => Position + Batch.Length == _segment.Size;
 

@@ -14,6 +14,7 @@ namespace FlyMQ.Storage.Compaction;
 internal sealed class SwapFile(SegmentFiles files, long number) : IDisposable
 {
     private const string Prefix = "swap-";
+    private const string Suffix = ".cleaned";
     private const int SpareNotes = 64;
 
     private static readonly string[] Kinds = [LogFileNames.OffsetIndex, LogFileNames.TimeIndex, LogFileNames.Log];
@@ -52,6 +53,10 @@ internal sealed class SwapFile(SegmentFiles files, long number) : IDisposable
         names.ForEach(files.DeleteNamed);
         return line;
     }
+
+    /// <summary>The name of the new segment's log file until it takes the old one's.</summary>
+    /// <param name="swap">The name of a file <c>swap-N</c>.</param>
+    public static string NameOfLog(string swap) => $"{swap}{LogFileNames.Log}{Suffix}";
 
     /// <summary>Creates one of the new segment's files.</summary>
     public IFile Create(string kind) => files.CreateNamed(NameOf(kind));
@@ -105,7 +110,7 @@ internal sealed class SwapFile(SegmentFiles files, long number) : IDisposable
         }
     }
 
-    private string NameOf(string kind) => $"{Name}{kind}.cleaned";
+    private string NameOf(string kind) => $"{Name}{kind}{Suffix}";
 
     private void Finish(SwapRecord record, IReadOnlyList<FolderEntry> entries)
     {

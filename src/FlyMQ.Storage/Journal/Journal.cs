@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections;
+using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Files;
 
@@ -79,6 +81,21 @@ internal sealed class Journal : IDisposable
     {
         get => _builder.MayKeep;
         set => _builder.MayKeep = value;
+    }
+
+    /// <inheritdoc cref="RoundBuilder.CopiedPages"/>
+    public ConcurrentDictionary<long, BitArray> CopiedPages => _builder.CopiedPages;
+
+    /// <inheritdoc cref="RoundBuilder.Generation"/>
+    public long Generation
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _builder.Generation;
+            }
+        }
     }
 
     /// <summary>The bytes of all records that were written. Takes no lock.</summary>
@@ -206,6 +223,11 @@ internal sealed class Journal : IDisposable
             JournalRecord.Write(
                 record, kind, _options.Sync == SyncMode.Commit, followsGap, length, _builder.Generation, _sequence, _builder.Round, id, epoch, kind == JournalRecordKind.Batch ? appendedMs : offset.Value);
             var kept = isKeepable ? _builder.Keep(length) : default;
+            if (!isKeepable)
+            {
+                _builder.NoteCopied(size);
+            }
+
             _builder.Advance(size, _sequence);
             if (log is not null)
             {
@@ -421,6 +443,30 @@ internal sealed class Journal : IDisposable
             Wake();
         }
     }
+
+    /// <summary>Goes on in another file, so that a checkpoint can free the present one. Does nothing if that is about to happen.</summary>
+    public void BeginNextFile()
+    {
+        lock (_lock)
+        {
+            if (_files.HasBegun(_builder.Generation))
+            {
+                _builder.EndFile();
+                // A mark of no log. It has the first page for itself, because a start that cannot read that page may take the file for unused.
+                Append(JournalRecordKind.StartOffset, default, LeaderEpoch.None, Offset.Zero, ReadOnlySequence<byte>.Empty, log: null, Offset.Zero);
+                _builder.EndPage();
+            }
+        }
+    }
+
+    /// <inheritdoc cref="JournalFiles.FindStale"/>
+    public StaleFiles FindStale(long upTo) => _files.FindStale(upTo);
+
+    /// <inheritdoc cref="JournalFiles.ZeroFree"/>
+    public void ZeroFree(long upTo) => _files.ZeroFree(upTo);
+
+    /// <inheritdoc cref="JournalFiles.Empty"/>
+    public void Empty() => _files.Empty();
 
     /// <inheritdoc cref="JournalFiles.FinishKept"/>
     public void FinishKept() => _files.FinishKept();

@@ -21,6 +21,12 @@ internal sealed class JournalFile(string path, IFile file) : IDisposable
 
     public long Written { get; set; }
 
+    /// <summary>Behind this the file has only zeros.</summary>
+    public long UsedBytes { get; set; }
+
+    /// <summary>The earliest life that may have left bytes; 0 for one of another process, and the maximum if there are none.</summary>
+    public long OldestGeneration { get; set; } = long.MaxValue;
+
     /// <summary>Set by the writer after each write, cleared by the flusher before it flushes (<see cref="SyncMode.Interval"/>).</summary>
     public bool IsUnsynced
     {

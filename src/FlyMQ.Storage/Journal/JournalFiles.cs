@@ -11,10 +11,10 @@ namespace FlyMQ.Storage.Journal;
 /// <param name="journalLock">Guards both lists, so that the journal can look at them and at its rounds at once. Never held while a file is opened, written or deleted.</param>
 internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions options, ChunkPool chunks, Lock journalLock) : IDisposable
 {
-    private const int ShareOfDisk = 8;
+    private const int ShareOfDisk = 8, MinFiles = 2, ChunksAtStop = 64;
 
     private readonly List<JournalFile> _used = [];
-    private readonly Stack<JournalFile> _free = new();
+    private readonly List<JournalFile> _free = [];
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private readonly KeptFolder _kept = new(files, folder);
     private int _lastNumber;
@@ -55,7 +55,9 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         foreach (var entry in files.List(folder).Where(e => JournalReader.IsJournalFile(e.Name)))
         {
             _lastNumber = Math.Max(_lastNumber, JournalReader.NumberOf(entry.Name));
-            _free.Push(Open(Path.Combine(folder, entry.Name), FileOpenMode.Existing));
+            var file = Open(Path.Combine(folder, entry.Name), FileOpenMode.Existing);
+            (file.UsedBytes, file.OldestGeneration) = (entry.Length, 0);
+            _free.Add(file);
         }
     }
 
@@ -123,6 +125,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
             }
 
             var file = For(first.Generation, first.IsKept);
+            file.UsedBytes = Math.Max(file.UsedBytes, first.FilePosition + length);
             if (_pieces.Count == 1)
             {
                 file.File.Write(_pieces[0].Span, first.FilePosition);
@@ -170,14 +173,14 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         var surplus = new List<JournalFile>();
         lock (journalLock)
         {
-            var max = Math.Max(2, LimitBytes / options.JournalFileBytes);
+            var max = Math.Max(MinFiles, LimitBytes / options.JournalFileBytes);
             while (_used.Count > 0 && !_used[0].IsFlushing && _used[0].Generation < generation)
             {
                 var file = _used[0];
                 _used.RemoveAt(0);
                 if (!file.IsKept && _used.Count + _free.Count < max)
                 {
-                    _free.Push(file);
+                    _free.Add(file);
                 }
                 else
                 {
@@ -215,7 +218,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         try
         {
             spare = Open(path, FileOpenMode.OpenOrCreate);
-            WriteZeros(spare.File);
+            WriteZeros(spare.File, 0, options.JournalFileBytes);
             files.SyncFolder(folder);
         }
         catch (Exception e)
@@ -233,7 +236,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
 
         lock (journalLock)
         {
-            _free.Push(spare);
+            _free.Add(spare);
         }
     }
 
@@ -248,6 +251,59 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         }
 
         kept.ForEach(Finish);
+    }
+
+    /// <summary>Says which files have bytes of a generation, or of an earlier one.</summary>
+    public StaleFiles FindStale(long upTo)
+    {
+        lock (journalLock)
+        {
+            return new StaleFiles(_free.Exists(IsStale), _used is [.., var last] && IsStale(last), _used.SkipLast(1).Any(IsStale), IsNextReady: _free.Count > 0);
+        }
+
+        bool IsStale(JournalFile file) => file.OldestGeneration <= upTo;
+    }
+
+    /// <summary>Under the journal's lock. True once the writer has begun the file of a generation.</summary>
+    public bool HasBegun(long generation) => _used is [.., var last] && last.Generation == generation;
+
+    /// <summary>Overwrites what the free files have of a generation, or of an earlier one. They keep their room. One caller at a time, beside the writer.</summary>
+    /// <param name="chunksAtOnce">The size of a write. The journal's rounds wait behind a large one.</param>
+    public void ZeroFree(long upTo, int chunksAtOnce = 1)
+    {
+        while (TakeFree(file => file.OldestGeneration <= upTo) is { } file)
+        {
+            try
+            {
+                // A busy journal has overwritten all but the end.
+                var from = file.Generation <= upTo ? 0 : file.Written;
+                WriteZeros(file.File, from, file.UsedBytes, chunksAtOnce);
+                (file.UsedBytes, file.OldestGeneration) = (from, from == 0 ? long.MaxValue : file.Generation);
+            }
+            finally
+            {
+                lock (journalLock)
+                {
+                    _free.Add(file);
+                }
+            }
+        }
+    }
+
+    /// <summary>Called at a clean stop, after <see cref="FinishKept"/>. Two files stay, for a start on a full disk. Zeros in all would take seconds.</summary>
+    public void Empty()
+    {
+        _free.AddRange(_used);
+        _used.Clear();
+        foreach (var file in _free.OrderByDescending(file => file.File.Length).Skip(MinFiles).ToList())
+        {
+            _free.Remove(file);
+            file.Dispose();
+            files.Delete(file.Path);
+        }
+
+        ZeroFree(upTo: long.MaxValue - 1, ChunksAtStop);
+        files.SyncFolder(folder);
     }
 
     public void Dispose()
@@ -297,7 +353,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
                 return _used[^1];
             }
 
-            if (!isKept && !_free.TryPop(out file))
+            if (!isKept && (file = TakeFree(static _ => true)) is null)
             {
                 path = NextPath();
             }
@@ -328,6 +384,7 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         }
 
         file.Generation = generation;
+        file.OldestGeneration = Math.Min(file.OldestGeneration, generation);
         file.Written = 0;
         file.LastSequence = 0;
         file.IsUnsynced = false;
@@ -339,16 +396,37 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
         return file;
     }
 
+    private JournalFile? TakeFree(Predicate<JournalFile> fits)
+    {
+        lock (journalLock)
+        {
+            if (_free.FindLastIndex(fits) is not (>= 0 and var index))
+            {
+                return null;
+            }
+
+            var file = _free[index];
+            _free.RemoveAt(index);
+            return file;
+        }
+    }
+
     // The way the journal itself writes. Zeros in the page cache would cost as much as records, and take the place of what consumers read.
-    private void WriteZeros(IFile file)
+    private void WriteZeros(IFile file, long from, long end, int chunksAtOnce = 1)
     {
         var zeros = chunks.Rent(options.ChunkBytes);
         try
         {
             zeros.GetSpan().Clear();
-            for (long position = 0; position < options.JournalFileBytes; position += zeros.Size)
+            for (var position = from; position < end;)
             {
-                file.Write(zeros.Span(0, ChunkPool.AlignUp((int)Math.Min(zeros.Size, options.JournalFileBytes - position))), position);
+                var (start, pieces) = (position, new List<ReadOnlyMemory<byte>>(chunksAtOnce));
+                for (; position < end && pieces.Count < chunksAtOnce; position += zeros.Size)
+                {
+                    pieces.Add(zeros.Memory[..ChunkPool.AlignUp((int)Math.Min(zeros.Size, end - position))]);
+                }
+
+                file.Write(pieces, start);
             }
 
             if (options.Sync != SyncMode.Commit)
@@ -368,3 +446,9 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
     // Under the lock: the writer and the settler make files at the same time, and none of them may be the other's.
     private string NextPath() => Path.Combine(folder, JournalReader.NameOf(++_lastNumber));
 }
+
+/// <summary>The files of the journal that have old bytes.</summary>
+/// <param name="HasLast">The file that was written last has some.</param>
+/// <param name="HasEarlier">Another one that a replay reads has some.</param>
+/// <param name="IsNextReady">The journal needs no room to go on in another file.</param>
+internal readonly record struct StaleFiles(bool HasFree, bool HasLast, bool HasEarlier, bool IsNextReady);

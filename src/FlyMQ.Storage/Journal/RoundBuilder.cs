@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Collections.Concurrent;
 using FlyMQ.Records;
 using FlyMQ.Storage.Kept;
 
@@ -18,6 +20,8 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
     private long _round = 1;
     private volatile bool _mayKeep;
     private bool _isKept;
+    private bool _isFileEnded;
+    private BitArray? _copiedPages;
     private long _largeBytes;
     private long? _fileBeganAt;
 
@@ -29,6 +33,9 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
 
     /// <summary>The generation of the file that gets new records.</summary>
     public long Generation { get; private set; } = generation;
+
+    /// <summary>For each kept file, the pages in which a record begins or ends that is not kept. The collector takes them out once the file is full.</summary>
+    public ConcurrentDictionary<long, BitArray> CopiedPages { get; } = [];
 
     /// <summary>False if the next file has to be a reused one. Needs no lock.</summary>
     public bool MayKeep
@@ -44,7 +51,7 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
         Filling.Logs.EnsureCapacity(Filling.Logs.Count + 1);
         if (_fileBeganAt is null)
         {
-            BeginFile(options.Keeping.KeepsFirstFile);
+            BeginFile(Generation, options.Keeping.KeepsFirstFile);
         }
 
         MakeRoomFor(size);
@@ -57,6 +64,23 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
         _largeBytes += batchBytes;
         return _isKept ? new KeptPlace(Generation, (int)_filePosition + (_position - _rangeStart) + JournalRecord.HeaderSize) : default;
     }
+
+    /// <summary>Notes the reserved record as one that no segment will refer to.</summary>
+    public void NoteCopied(int size)
+    {
+        if (_copiedPages is { } pages)
+        {
+            var first = _filePosition + (_position - _rangeStart);
+            pages[(int)Math.Min(first / ChunkPool.PageSize, pages.Length - 1)] = true;
+            pages[(int)Math.Min((first + size - 1) / ChunkPool.PageSize, pages.Length - 1)] = true;
+        }
+    }
+
+    /// <summary>The next record begins a file.</summary>
+    public void EndFile() => _isFileEnded = true;
+
+    /// <summary>The next record begins a page.</summary>
+    public void EndPage() => CloseRange(releaseChunk: false);
 
     /// <summary>Adds the record that the caller has written to the reserved place.</summary>
     public void Advance(int size, long sequence) => (_position, _rangeSequence) = (_position + size, sequence);
@@ -98,7 +122,13 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
         _chunk = null;
     }
 
-    private void BeginFile(bool isWorthKeeping) => (_isKept, _largeBytes, _fileBeganAt) = (isWorthKeeping && MayKeep, 0, time.GetTimestamp());
+    private void BeginFile(long next, bool isWorthKeeping)
+    {
+        // First, because it may throw.
+        var pages = isWorthKeeping && MayKeep ? CopiedPages[next] = new BitArray((options.JournalFileBytes / ChunkPool.PageSize) + 1) : null;
+        (Generation, _copiedPages, _isKept, _isFileEnded) = (next, pages, pages is not null, false);
+        (_largeBytes, _fileBeganAt) = (0, time.GetTimestamp());
+    }
 
     private void MakeRoomFor(int size)
     {
@@ -115,11 +145,10 @@ internal sealed class RoundBuilder(ChunkPool chunks, LogStoreOptions options, Ti
         }
 
         var inRange = _position - _rangeStart;
-        if (_filePosition + inRange > 0 && _filePosition + ChunkPool.AlignUp(inRange + size) > options.JournalFileBytes)
+        if (_filePosition + inRange > 0 && (_isFileEnded || _filePosition + ChunkPool.AlignUp(inRange + size) > options.JournalFileBytes))
         {
             CloseRange(releaseChunk: false);
-            Generation = JournalGeneration.Next(Generation);
-            BeginFile(options.Keeping.KeepsNextFile(_largeBytes, _filePosition, time.GetElapsedTime(_fileBeganAt!.Value)));
+            BeginFile(JournalGeneration.Next(Generation), options.Keeping.KeepsNextFile(_largeBytes, _filePosition, time.GetElapsedTime(_fileBeganAt!.Value)));
             _filePosition = 0;
             if (_chunk is null || _chunk.Size - _position < size)
             {

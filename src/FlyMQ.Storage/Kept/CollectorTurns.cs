@@ -26,6 +26,7 @@ internal sealed class CollectorTurns
     // The last process may have left anything.
     private bool _isDeleted = true;
     private volatile bool _isStopping;
+    private Func<bool>? _isLate;
     private bool _hasFailed;
     private long _collectedBelow;
     private long _lookedAtAllAt;
@@ -35,11 +36,19 @@ internal sealed class CollectorTurns
     public CollectorTurns(LogStore store, StrayLogs strays, Func<bool> needsRoom)
     {
         (_store, _strays, _needsRoom) = (store, strays, needsRoom);
-        _collector = new KeptCollector(store, strays, () => _isStopping || needsRoom(), () => _isStopping);
+        _collector = new KeptCollector(
+            store,
+            strays,
+            () => _isStopping || needsRoom(),
+            () => _isLate?.Invoke() ?? _isStopping
+        );
     }
 
     /// <inheritdoc cref="KeptCollector.Sweeps"/>
     public long Sweeps => _collector.Sweeps;
+
+    /// <inheritdoc cref="KeptCollector.Sparse"/>
+    public SparseFiles Sparse => _collector.Sparse;
 
     /// <summary>Places may have been deleted or cut off. Any thread.</summary>
     public void NoteDeletion()
@@ -108,6 +117,21 @@ internal sealed class CollectorTurns
     {
         _isStopping = true;
         _pass.GetAwaiter().GetResult();
+    }
+
+    /// <summary>A last pass on this thread, after <see cref="Stop"/>.</summary>
+    /// <param name="isLate">True when it has to end.</param>
+    /// <returns>False if it has left something.</returns>
+    public bool TryCollectLast(long covered, Func<bool> isLate)
+    {
+        if (!_store.Files.FolderExists(_store.Kept.Folder))
+        {
+            return true;
+        }
+
+        _isLate = isLate;
+        CollectOnce(covered);
+        return _last.IsDone;
     }
 
     private bool IsDue(long covered)

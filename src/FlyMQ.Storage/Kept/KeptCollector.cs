@@ -16,15 +16,16 @@ namespace FlyMQ.Storage.Kept;
 /// <param name="isStopping">True when the pass should end.</param>
 internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool> isUrgent, Func<bool> isStopping)
 {
-    /// <summary>The marks of so many files of the default size take 8 MiB.</summary>
-    private const int FilesAtOnce = 4096;
+    /// <summary>The marks of so many files of the default size take 16 MiB at most.</summary>
+    private const int FilesAtOnce = 1024;
 
     private const int ListAttempts = 5;
 
     private readonly FileShrinker _shrinker = new(store.Files, store.Events, store.Time, isUrgent, Thread.Sleep);
 
-    // The pages that each file had left after the last pass. Their number only falls.
-    private readonly Dictionary<long, int> _livePages = [];
+    // The bytes that each file had left after the last pass. Their number only falls.
+    private readonly Dictionary<long, long> _liveBytes = [];
+    private volatile SparseFiles _sparse = SparseFiles.None;
     private long _sweeps;
 
     // The first error that the pass has gone on after. One bad file must not keep the room of all others.
@@ -33,18 +34,29 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
     /// <summary>Rises before bytes are freed. The reader of a deleted segment is safe as long as it stays.</summary>
     public long Sweeps => Interlocked.Read(ref _sweeps);
 
+    /// <summary>As the last pass over all files has found them.</summary>
+    public SparseFiles Sparse => _sparse;
+
     /// <param name="from">The first generation to look at.</param>
     /// <param name="below">The generation that the checkpoint on disk names. All batches before it are settled.</param>
     /// <returns>False if something is left for a later pass.</returns>
     /// <exception cref="IOException">The same.</exception>
     public bool Collect(long from, long below)
     {
-        var generations = store.Kept.List().FindAll(generation => generation >= from && generation < below);
-        if (generations.Count == 0)
+        var all = store.Kept.List();
+        if (from == 0)
         {
-            return true;
+            LostFiles.Find(store, all);
         }
 
+        var generations = all.FindAll(generation => generation >= from && generation < below);
+        var isPinned = IsPinned();
+        if (generations.Count == 0 || isPinned)
+        {
+            return generations.Count == 0;
+        }
+
+        List<(long Generation, long LiveBytes)> used = [];
         var renames = strays.RenamesEnded;
         var folders = LogFolderNames.In(store.Files, store.TopicsPath).ToList();
         var places = folders.SelectMany(PlacesIn).ToList();
@@ -52,11 +64,16 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         _error = null;
         foreach (var files in generations.Chunk(FilesAtOnce))
         {
-            var live = new LivePages(files);
+            var live = new LiveBatches(files);
             var unseen = NotedIn(folders);
             foreach (var path in places.TakeWhile(_ => !isStopping()))
             {
+                var missing = live.Missing;
                 Mark(live, path, unseen);
+                if (live.Missing > missing)
+                {
+                    LostFiles.FindIn(store, Path.GetDirectoryName(path)!);
+                }
             }
 
             // Somebody may bring the places back. If the store has deleted or cut them, another pass follows.
@@ -65,8 +82,8 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
                 live.Doubt(lost.FirstGeneration, lost.LastGeneration);
             }
 
-            // A folder may have been missed under both of its names.
-            if (isStopping() || strays.RenamesBegun != renames)
+            // A folder may have been missed under both of its names. A backup that begins later finds only places that are marked.
+            if (isStopping() || strays.RenamesBegun != renames || IsPinned())
             {
                 return false;
             }
@@ -75,6 +92,11 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
             Interlocked.Increment(ref _sweeps);
             for (var file = 0; file < files.Length; file++)
             {
+                if ((live.BytesOf(file) ?? store.JournalFileBytes) is > 0 and var bytes)
+                {
+                    used.Add((files[file], bytes));
+                }
+
                 try
                 {
                     isDone &= !isStopping() && TryFree(files[file], live, file);
@@ -86,6 +108,7 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
             }
         }
 
+        _sparse = from == 0 ? SparseFiles.Among(used, store.JournalFileBytes) : _sparse;
         return _error is null ? isDone : throw new IOException(_error.Message, _error);
     }
 
@@ -118,18 +141,38 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         return noted;
     }
 
-    // A folder that somebody has moved away, or whose disk is not mounted, may come back with its places.
+    // A backup holds this one file, and not each kept one, if it finds it. So it must exist only where its handle shows.
+    private bool IsPinned()
+    {
+        var exists = store.Files.FileExists(store.Kept.PinPath);
+        if (!store.CanKeep || !store.Files.FolderExists(store.Kept.Folder))
+        {
+            store.Files.Delete(store.Kept.PinPath);
+            return false;
+        }
+
+        try
+        {
+            using var pin = store.Files.Open(
+                store.Kept.PinPath,
+                exists ? FileOpenMode.Read : FileOpenMode.OpenOrCreate
+            );
+            return pin.HasOtherHandles();
+        }
+        catch (StorageFullException) when (!exists)
+        {
+            // This pass may make the room.
+            return false;
+        }
+    }
+
+    // What a log has noted protects its batches while its folder is away. Strays on a disk that is not mounted have nobody.
     private void RequireFolders()
     {
-        foreach (var log in store.Logs.Cast<PartitionLog>())
+        var logs = store.Logs.Cast<PartitionLog>().Where(log => !log.State.IsDeleted).ToList();
+        if (logs.Count > 0 && logs.TrueForAll(log => !LostFiles.HasFolder(log)))
         {
-            if (
-                !store.Files.FileExists(Path.Combine(log.Folder, LogFileNames.PartitionMetadata))
-                && !log.State.IsDeleted
-            )
-            {
-                throw new IOException($"{log.Folder} is missing.");
-            }
+            throw new IOException($"{logs[0].Folder} is missing.");
         }
     }
 
@@ -158,7 +201,7 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
     }
 
-    private void Mark(LivePages live, string path, NotedPlaces unseen)
+    private void Mark(LiveBatches live, string path, NotedPlaces unseen)
     {
         try
         {
@@ -180,37 +223,42 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
         }
     }
 
-    private bool TryFree(long generation, LivePages live, int index)
+    private bool TryFree(long generation, LiveBatches live, int index)
     {
-        if (live.CountOf(index) is not { } pages || (pages > 0 && _livePages.GetValueOrDefault(generation) == pages))
+        if (live.BytesOf(index) is not { } bytes || (bytes > 0 && _liveBytes.GetValueOrDefault(generation) == bytes))
         {
             return true;
         }
 
         var path = store.Kept.PathOf(generation);
-        if (pages == 0)
+        if (bytes == 0)
         {
-            _livePages.Remove(generation);
+            _liveBytes.Remove(generation);
+            store.Journal?.CopiedPages.TryRemove(generation, out _);
             _shrinker.Delete(path, long.MaxValue, () => store.Files.Delete(path));
             return true;
         }
 
         // Elsewhere a file goes with its last batch.
-        return !store.CanKeep || TryPunch(generation, live, index, pages);
+        return !store.CanKeep || TryPunch(generation, live, index, bytes);
     }
 
-    private bool TryPunch(long generation, LivePages live, int index, int pages)
+    private bool TryPunch(long generation, LiveBatches live, int index, long bytes)
     {
         var began = store.Time.GetTimestamp();
+        // There is no journal yet while the old one is replayed.
+        var copiedPages = store.Journal?.CopiedPages.GetValueOrDefault(generation);
         using (var file = store.Files.Open(store.Kept.PathOf(generation), FileOpenMode.Existing))
         {
-            if (!file.TryFreeRanges(live.DeadRanges(index, file.Length)))
+            var gaps = live.Gaps(index, file.Length).ToList();
+            if (!KeptGaps.TryClear(file, gaps, copiedPages, hasChanged: _liveBytes.ContainsKey(generation)))
             {
                 return false;
             }
         }
 
-        _livePages[generation] = pages;
+        store.Journal?.CopiedPages.TryRemove(generation, out _);
+        _liveBytes[generation] = bytes;
         // The journal's flushes wait for the disk meanwhile, so they get half of the time.
         if (!isUrgent() && store.Time.GetElapsedTime(began) is { TotalMilliseconds: >= 1 and < 1000 } took)
         {

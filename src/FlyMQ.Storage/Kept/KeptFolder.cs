@@ -16,6 +16,9 @@ internal sealed class KeptFolder(IFiles files, string journalFolder)
 
     public string Folder { get; } = Path.Combine(journalFolder, "kept");
 
+    /// <summary>An empty file. The collector frees nothing while another process has it open.</summary>
+    public string PinPath => Path.Combine(Folder, "backup-pin");
+
     public string PathOf(long generation) =>
         Path.Combine(Folder, string.Create(CultureInfo.InvariantCulture, $"{generation:x16}{Suffix}"));
 

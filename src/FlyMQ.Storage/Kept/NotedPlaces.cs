@@ -25,13 +25,16 @@ internal sealed class NotedPlaces : Dictionary<string, KeptSummary>
     /// <summary>Adds what a checkpoint says of a log, without the segments that it allows to delete.</summary>
     public void Add(string folder, LogCheckpoint line)
     {
-        for (var i = 0; i < line.Notes.Count; i++)
+        foreach (var note in NotesOf(line))
         {
-            var isDeleted = i + 1 < line.Notes.Count && line.Notes[i + 1].Base <= line.StartOffset;
-            if (!isDeleted && line.Notes[i] is { Kept: { } kept } note)
-            {
-                this[Path.Combine(folder, LogFileNames.Of(note.Base, LogFileNames.Places))] = kept;
-            }
+            this[Path.Combine(folder, LogFileNames.Of(note.Base, LogFileNames.Places))] = note.Kept!;
         }
     }
+
+    /// <summary>The segments with kept batches, without those that the checkpoint allows to delete.</summary>
+    public static IEnumerable<SegmentNote> NotesOf(LogCheckpoint line) =>
+        line.Notes.Where(
+            (note, i) =>
+                note.Kept is not null && (i + 1 == line.Notes.Count || line.Notes[i + 1].Base > line.StartOffset)
+        );
 }

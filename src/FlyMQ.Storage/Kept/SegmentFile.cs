@@ -59,7 +59,8 @@ internal sealed class SegmentFile : IFile
         }
 
         _places!.Write(bytes, (long)_count * PlaceEntry.Size);
-        _log.Truncate(_end = entries[^1].End);
+        _end = entries[^1].End;
+        _log.AppendHole(entries[0].Position, _end - entries[0].Position);
         Volatile.Write(ref _count, _count + entries.Length);
         return _count;
     }

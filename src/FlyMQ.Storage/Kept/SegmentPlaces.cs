@@ -105,7 +105,7 @@ internal sealed class SegmentPlaces(Segment segment, SegmentFiles files) : IKept
             using var kept = files.Files.Open(path, FileOpenMode.Read);
             read = kept.Read(destination, place.Position);
         }
-        catch (FileNotFoundException)
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             read = 0;
         }

@@ -27,6 +27,7 @@ internal sealed class FileRemovals
     private Task _thread = Task.CompletedTask;
     private bool _isRunning;
     private volatile bool _ended;
+    private volatile bool _isAwaited;
 
     /// <param name="files">The file system.</param>
     /// <param name="events">Told what cannot be removed.</param>
@@ -36,7 +37,7 @@ internal sealed class FileRemovals
     public FileRemovals(IFiles files, StorageEvents events, TimeProvider time, Func<bool> needsRoom, Func<Action, Task>? onOwnThread)
     {
         (_files, _events, _onOwnThread) = (files, events, onOwnThread);
-        _shrinker = new FileShrinker(files, events, time, isUrgent: () => _ended || needsRoom(), Thread.Sleep);
+        _shrinker = new FileShrinker(files, events, time, isUrgent: () => _ended || _isAwaited || needsRoom(), Thread.Sleep);
     }
 
     /// <summary>Called when the folder of a deleted log is gone.</summary>
@@ -81,6 +82,20 @@ internal sealed class FileRemovals
 
     /// <summary>Removes a folder at once, for a caller that waits.</summary>
     public void Remove(string folder) => Remove(folder, inSteps: false);
+
+    /// <summary>Called at a clean stop. Waits until the thread has nothing left to remove.</summary>
+    /// <returns>False if that takes longer.</returns>
+    public bool TryFinish(TimeSpan patience)
+    {
+        Task thread;
+        lock (_lock)
+        {
+            _isAwaited = true;
+            thread = _thread;
+        }
+
+        return thread.Wait(patience > TimeSpan.Zero ? patience : TimeSpan.Zero);
+    }
 
     /// <summary>Returns when the thread has ended. It leaves the folders and segments that still wait.</summary>
     public void End()

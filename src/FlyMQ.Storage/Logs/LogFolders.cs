@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Files.Platforms;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 
@@ -105,7 +106,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
             var (folder, gone) = (log.Folder, Path.Combine(topicsPath, LogFileNames.LeavingFolder(log.Topic, log.Id, LogFileNames.DeletedSuffix)));
             try
             {
-                if (TryRename(() => log.Files.Rename(gone)))
+                if (TryRename(() => log.Files.Rename(gone, files.RenameFolder)))
                 {
                     log.Settled.Forget(gone);
                     _renamed.Add(gone);
@@ -184,7 +185,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
         }
     }
 
-    // False on a full disk: a new name may need a block, and removing files needs none.
+    // False on a full disk: a new name may need a block, and removing files needs none. False also in a lower layer of overlayfs, which renames no folder.
     private static bool TryRename(Action rename)
     {
         try
@@ -192,7 +193,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
             rename();
             return true;
         }
-        catch (StorageFullException)
+        catch (IOException e) when (e is StorageFullException || SystemErrors.IsCrossDevice(e))
         {
             return false;
         }

@@ -142,7 +142,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         {
             for (var i = 0; i < segments.Length; i++)
             {
-                if (segments[i].BeginFlush(isLast: i == segments.Length - 1, withIndexes) is { } flush)
+                if (BeginFlush(segments[i], isLast: i == segments.Length - 1, withIndexes) is { } flush)
                 {
                     flushes.Add(flush);
                 }
@@ -161,6 +161,32 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
 
         snapshots.Inline.Advance(state.TailStartOffset, snapshots.KnownWithoutInlineBelow);
         return new LogFlush(log, CheckpointAt(state.TailStartOffset), flushes, snapshots.TrustVersion, snapshots.Newest, snapshots.Unflushed);
+    }
+
+    // A file that cannot be opened has nothing unflushed, so the checkpoint of the other logs need not fail with it.
+    private SegmentFlush? BeginFlush(Segment segment, bool isLast, bool withIndexes)
+    {
+        try
+        {
+            return segment.BeginFlush(isLast, withIndexes);
+        }
+        catch (IOException e) when (e is FileNotFoundException or DamagedLogException && !segment.IsDirty)
+        {
+            FenceFor(e);
+            return null;
+        }
+    }
+
+    private void FenceFor(IOException cause)
+    {
+        if (cause is DamagedLogException damage)
+        {
+            log.Fence(damage);
+        }
+        else
+        {
+            log.Fence(cause.Message);
+        }
     }
 
     private LogCheckpoint CheckpointAt(Offset recoveryPoint)
@@ -217,6 +243,19 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
 
         log.Listener?.OnSnapshotNeeded();
+    }
+
+    /// <summary>Ends the last segment of a fenced log if it has lost batches, so that it can be dropped or replaced.</summary>
+    public void CloseSegmentOfLoss(Offset lostBelow)
+    {
+        lock (state.Gate)
+        {
+            if (state.Tail.Count == 0 && state.Segments[^1].BaseOffset < lostBelow)
+            {
+                state.ReplaceSegments(state.Segments.Length, 0, Segment.Create(log.Files, state.EndOffset));
+                state.NextSegment.Begin(state.EndOffset);
+            }
+        }
     }
 
     /// <summary>The entries of a segment's indexes that are on disk for sure.</summary>
@@ -449,10 +488,10 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         {
             isDirect = segment.Append(settled, pieces, log.Config.IndexIntervalBytes, bypassesCache);
         }
-        catch (DamagedLogException e)
+        catch (IOException e) when (e is DamagedLogException || (e is FileNotFoundException && segment.Size > 0))
         {
             // These batches are acknowledged. They go into a segment of their own.
-            log.Fence(e);
+            FenceFor(e);
             segment = StartSegment(batches[0].BaseOffset);
             segment.Append(settled, pieces, log.Config.IndexIntervalBytes);
         }

@@ -33,7 +33,7 @@ internal sealed class JournalReplay(
     /// <param name="bytes">Its header and payload.</param>
     public void Apply(JournalRecord record, ReadOnlySpan<byte> bytes)
     {
-        if (find(record.Id) is not { } log)
+        if (record.Id == default || find(record.Id) is not { } log)
         {
             return;
         }

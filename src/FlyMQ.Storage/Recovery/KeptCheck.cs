@@ -11,8 +11,11 @@ namespace FlyMQ.Storage.Recovery;
 /// <param name="places">The lengths of the <c>.places</c> files.</param>
 internal sealed class KeptCheck(SegmentFiles files, Dictionary<Offset, long> logs, Dictionary<Offset, long> places)
 {
-    /// <summary>The segments whose kept batches cannot be found, each with the reason.</summary>
+    /// <summary>The segments whose places are lost, each with the reason.</summary>
     public Dictionary<Offset, string> Faults { get; } = [];
+
+    /// <summary>True if a segment's newest kept file is missing. The collector and readers find the loss of another.</summary>
+    public bool LacksKeptFile { get; private set; }
 
     /// <returns>The line without the summaries of segments that have all their bytes, as those of a backup do.</returns>
     public LogCheckpoint Check(LogCheckpoint line, bool clean) =>
@@ -35,7 +38,8 @@ internal sealed class KeptCheck(SegmentFiles files, Dictionary<Offset, long> log
         }
 
         var fault = FaultOf(note.Base, kept);
-        if ((fault is not null || mayHaveGrown) && HasBatchAt(note.Base, kept.LastPosition))
+        var lacksFile = fault is null && !files.Files.FileExists(files.Kept!.PathOf(kept.LastGeneration));
+        if ((fault is not null || lacksFile || mayHaveGrown) && HasBatchAt(note.Base, kept.LastPosition))
         {
             return note with { Kept = null };
         }
@@ -45,6 +49,7 @@ internal sealed class KeptCheck(SegmentFiles files, Dictionary<Offset, long> log
             Faults[note.Base] = fault;
         }
 
+        LacksKeptFile |= lacksFile;
         return note;
     }
 
@@ -56,19 +61,12 @@ internal sealed class KeptCheck(SegmentFiles files, Dictionary<Offset, long> log
             return $"{path} is missing";
         }
 
-        if (length < kept.PlacesBytes)
-        {
-            return string.Create(
+        return length < kept.PlacesBytes
+            ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"{path} is damaged: it ends at byte {length}, and {kept.PlacesBytes} bytes of it were on disk"
-            );
-        }
-
-        // One file shows a folder that was copied without its journal. Readers and the scrubber find the loss of another.
-        var newest = files.Kept!.PathOf(kept.LastGeneration);
-        return files.Files.FileExists(newest)
-            ? null
-            : $"{files.PathOf(segment, LogFileNames.Log)} has batches in {newest}, which is missing";
+            )
+            : null;
     }
 
     private bool HasBatchAt(Offset segment, int position)

@@ -121,6 +121,11 @@ internal static class LogRecovery
                 CultureInfo.InvariantCulture,
                 $"{kept.Faults.GetValueOrDefault(first) ?? $"{paths.PathOf(first, LogFileNames.Log)} {fault}"}. It had the offsets {first} to {next - 1}.{(lost.Count > 1 ? $" Of this log, {lost.Count} such files are missing{(lost.Exists(l => lengths.ContainsKey(l.Base)) ? " or of a wrong length" : "")}." : "")} Bring back what is missing and restart, or delete the records before offset {lost[^1].Next}."));
         }
+
+        if (damage is null && kept.LacksKeptFile)
+        {
+            _ = log.TryFenceForLostKept();
+        }
     }
 
     private static int InOrder(Segment one, Segment other) => one.BaseOffset.Value.CompareTo(other.BaseOffset.Value);

@@ -44,7 +44,7 @@ internal sealed class StrayLogs(IFiles files, string topicsPath)
     {
         var fences = log.LastingFence is { } fence ? new Dictionary<TopicIdPartition, string> { [log.Id] = fence } : [];
         StoreCheckpoint.Write(files, log.Folder, new StoreCheckpoint(0, 0, new Dictionary<TopicIdPartition, LogCheckpoint> { [log.Id] = checkpoint }, fences));
-        Rename(() => log.Files.Rename(PathOf(log.Topic, log.Id)));
+        Rename(() => log.Files.Rename(PathOf(log.Topic, log.Id), files.MoveFolder));
         Interlocked.Increment(ref _count);
         files.SyncFolder(topicsPath);
     }
@@ -58,7 +58,7 @@ internal sealed class StrayLogs(IFiles files, string topicsPath)
             return false;
         }
 
-        Rename(() => files.RenameFolder(PathOf(topic, id), folder));
+        Rename(() => files.MoveFolder(PathOf(topic, id), folder));
         Interlocked.Decrement(ref _count);
         files.SyncFolder(topicsPath);
         return true;

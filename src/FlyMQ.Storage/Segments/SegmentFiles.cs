@@ -139,11 +139,11 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
 
     /// <summary>Gives the folder another name. Files that are open stay open.</summary>
     /// <exception cref="IOException">The folder has kept its name.</exception>
-    public void Rename(string newFolder)
+    public void Rename(string newFolder, Action<string, string> rename)
     {
         lock (_naming)
         {
-            files.RenameFolder(Folder, newFolder);
+            rename(Folder, newFolder);
             Folder = newFolder;
         }
     }

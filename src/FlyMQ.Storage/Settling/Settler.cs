@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using FlyMQ.Files.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Files;
+using FlyMQ.Storage.Erasing;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Segments;
 
@@ -91,6 +92,7 @@ internal sealed class Settler : IDisposable
             new Job(_store.Time, TrimInterval, _chunks.TrimUnused),
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
+            new Job(_store.Time, Eraser.Interval, _store.Eraser.BeginInterval),
         ];
         _thread = new Thread(() => Run(runsLast)) { Name = "flymq-settler", IsBackground = true };
         _thread.Start();
@@ -109,6 +111,7 @@ internal sealed class Settler : IDisposable
         }
 
         _preparing.GetAwaiter().GetResult();
+        _store.Eraser.Stop();
         _checkpoints.EndOnce();
     }
 
@@ -322,6 +325,7 @@ internal sealed class Settler : IDisposable
 
             _queue.CountOnce();
             PrepareJournal();
+            _checkpointWanted |= !_checkpoints.IsUnderWay && _store.Eraser.TakeTurn();
         }
         else
         {

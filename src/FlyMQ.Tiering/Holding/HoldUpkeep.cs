@@ -46,7 +46,8 @@ internal sealed class HoldUpkeep(NodeTiers tiers)
                 continue;
             }
 
-            var nowMs = TimeOfDay.Of(_parts.Time).EarliestMs;
+            // The operator agrees to all that may go, also while the clock is in doubt.
+            var nowMs = TimeOfDay.Of(_parts.Time).LatestMs;
             var rules = new HeldRules(log.Partition.Log.Config, StopsCompaction(log, _parts), nowMs);
             if (rules.KeepAll || pointer.Start >= hold.End)
             {

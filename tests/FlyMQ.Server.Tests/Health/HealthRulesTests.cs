@@ -53,6 +53,7 @@ public sealed class HealthRulesTests
         new("another node is away", InCluster(new(IsCatchingUp: false, 0, null, [3])), null, null, "degraded"),
         new("a node serves without a quorum", InCluster(new(IsCatchingUp: false, 0, null, []), leader: null), null, null, "unhealthy"),
         new("a node catches up without a quorum", InCluster(new(IsCatchingUp: true, 2, "orders-0", []), leader: null), null, "catching_up", "unhealthy"),
+        new("one log damaged", Well with { Serving = Serving with { DamagedLogs = 1 } }, null, null, "degraded"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
         new("a mirror fails", Well with { Serving = Serving with { IsMirrorFailing = true } }, null, null, "degraded"),

@@ -42,6 +42,16 @@ public sealed class ProgramTests
         Assert.Contains($"The data folder {folder.Path} belongs to another broker that runs", error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_data_folder_in_use_is_refused_although_the_runtime_takes_no_locks()
+    {
+        using var folder = new TempFolder();
+        using var held = DataFolder.Open(folder.Path);
+        var (code, _, error) = await Run(["--data_dir", folder.Path, "--listeners", "clients=127.0.0.1:0"], locksFiles: false);
+        Assert.Equal(1, code);
+        Assert.Matches($"The data folder {folder.Path} (belongs to another broker|cannot be locked)", error);
+    }
+
     // A broker with a wrong certificate must end before it lets clients in.
     [Theory]
     [InlineData("observability.tracing.", "--observability.tracing.enabled", "true")]
@@ -131,7 +141,9 @@ public sealed class ProgramTests
         }
     }
 
-    private static async Task<(int Code, string Output, string Error)> Run(params string[] args)
+    private static Task<(int Code, string Output, string Error)> Run(params string[] args) => Run(args, locksFiles: true);
+
+    private static async Task<(int Code, string Output, string Error)> Run(string[] args, bool locksFiles)
     {
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "flymq"), args)
         {
@@ -140,6 +152,7 @@ public sealed class ProgramTests
             WorkingDirectory = Path.GetTempPath(),
         };
         start.Environment["FLYMQ_LOGGING_LEVEL"] = "error";
+        start.Environment["DOTNET_SYSTEM_IO_DISABLEFILELOCKING"] = locksFiles ? "0" : "1";
         using var process = Process.Start(start)!;
         try
         {

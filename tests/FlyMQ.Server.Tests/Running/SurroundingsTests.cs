@@ -91,6 +91,95 @@ public sealed class SurroundingsTests : IDisposable
         }
     }
 
+    [Fact, Trait("needs", "linux")]
+    public async Task Deleting_records_past_a_lost_kept_file_revives_the_partition()
+    {
+        Assert.SkipUnless(Files.OsFiles.Instance.CanFreeRanges(_folder.Path), "Batches are kept only on ext4 and XFS.");
+        (string, string)[] keys =
+        [
+            ("storage.write_once_bytes_per_second", "0"),
+            ("storage.journal_file_bytes", "1MiB"),
+        ];
+        List<string> values = [];
+        await RunAsync(
+            async (_, client) =>
+            {
+                await client.CreateAsync("orders");
+                // Batches are kept once the settler has seen their log.
+                while (Directory.GetFiles(In("topics/orders-0"), "*.places").Length == 0)
+                {
+                    await AppendAsync(client);
+                    await Task.Delay(50, TestContext.Current.CancellationToken);
+                }
+
+                for (var more = 0; more < 9; more++)
+                {
+                    await AppendAsync(client);
+                }
+            },
+            keys
+        );
+        File.Delete(Directory.GetFiles(In("journal/kept"), "*.kept").Order().ElementAt(^2));
+
+        var next = 0;
+        await RunAsync(
+            async (broker, client) =>
+            {
+                await Until.TrueAsync(() => Task.FromResult(broker.Look().FencedLogs == 1), "the collector");
+                var refused = await client.ProduceAsync("orders", Batches.Of("no"));
+                next = int.Parse(refused.ErrorMessage!.TrimEnd('.').Split(' ')[^1], CultureInfo.InvariantCulture);
+
+                Assert.Equal((ErrorCode.None, next), await DeleteAsync(client, before: next));
+                var last = values.Count - 1;
+                Assert.Equal(last, await client.AppendAsync("orders", Batches.OfProducer(7, last, [values[last]])));
+                await AppendAsync(client);
+            },
+            keys
+        );
+        await RunAsync(
+            async (broker, client) =>
+            {
+                var fetched = await client.FetchAsync(Words.Fetch("orders", next, 0, 8 << 20, 8 << 20));
+                Assert.InRange(values.Count - next, 2, 4);
+                Assert.Equal(values[next..], fetched.Values());
+                Assert.Equal(0, broker.Look().FencedLogs);
+            },
+            keys
+        );
+
+        async Task AppendAsync(Connection client)
+        {
+            values.Add($"{values.Count}".PadRight(300_000));
+            await client.AppendAsync("orders", Batches.OfProducer(7, values.Count - 1, [values[^1]]));
+        }
+    }
+
+    [Fact]
+    public async Task A_partition_whose_producers_cannot_be_read_counts_as_fenced()
+    {
+        await RunAsync(
+            async (_, client) =>
+            {
+                await client.CreateAsync("orders");
+                await client.AppendAsync("orders", Batches.OfProducer(7, 0, ["a"]));
+            }
+        );
+        Array.ForEach(Directory.GetFiles(In("topics/orders-0"), "*.snapshot"), File.Delete);
+        using (var segment = File.OpenWrite(In("topics/orders-0/00000000000000000000.log")))
+        {
+            segment.Position = segment.Length - 1;
+            segment.WriteByte(0xFF);
+        }
+
+        await RunAsync(
+            async (broker, client) =>
+            {
+                var refused = await client.ProduceAsync("orders", Batches.Of("no"));
+                Assert.Equal((ErrorCode.KafkaStorageError, 1), (refused.ErrorCode, broker.Look().FencedLogs));
+            }
+        );
+    }
+
     [Fact]
     public async Task Deleting_records_past_segments_that_were_removed_by_hand_revives_the_partition()
     {

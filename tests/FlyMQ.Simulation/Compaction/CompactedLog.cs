@@ -59,6 +59,9 @@ internal sealed class CompactedLog : ILogListener
     /// <summary>The machine's clock, which follows <see cref="Time"/>.</summary>
     public JumpingClock Shown => field ??= new JumpingClock(Time);
 
+    /// <summary>What the next start knows of the time.</summary>
+    public LastTime? LastTime { get; set; }
+
     public LogStore Store { get; private set; } = null!;
 
     public IPartitionLog Log { get; private set; } = null!;
@@ -91,7 +94,13 @@ internal sealed class CompactedLog : ILogListener
 
     public void Open()
     {
-        Store = LogStore.Open(Disk, _options, _ => _config, new SteadyClock(Shown), NullLogger.Instance);
+        Store = LogStore.Open(
+            Disk,
+            _options,
+            _ => _config,
+            new SteadyClock(Shown, last: LastTime),
+            NullLogger.Instance
+        );
         Log = Store.CreateAsync(SmallStore.Orders, "orders", _config).AsTask().GetAwaiter().GetResult();
         Log.Listener = this;
     }

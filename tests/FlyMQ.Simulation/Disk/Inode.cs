@@ -88,7 +88,11 @@ internal sealed class FileInode : Inode
         _cache.AsSpan(position, length).Clear();
         for (var page = position / Page; page * Page < position + length; page++)
         {
-            _holes.Add(page);
+            if (page * Page >= position && (page + 1) * Page <= position + length)
+            {
+                _holes.Add(page);
+            }
+
             Persist(page, Page);
         }
     }

@@ -123,6 +123,26 @@ public sealed class ClockJumpTests : IAsyncLifetime
         Assert.Equal("a=2 z=0", log.Clean(afterMs: CompactedLog.DayMs));
     }
 
+    [Fact]
+    public void A_start_far_ahead_compacts_but_removes_no_tombstone_and_stores_no_horizon()
+    {
+        var log = new CompactedLog();
+        log.Write("b=1", "b", "|", "y=0");
+        Assert.Equal("b y=0", log.Clean());
+        log.Write("a=1", "a", "|", "z=0");
+        log.Store.CheckpointOnce();
+
+        log.LastTime = LastTime.At(log.NowMs);
+        log.Shown.SetAhead(Month);
+        log.Restart();
+        Assert.Equal("b y=0 a z=0", log.Clean());
+        log.Shown.SetAhead(TimeSpan.Zero);
+        log.Restart();
+
+        Assert.Equal("b y=0 a z=0", log.Clean(afterMs: SteadyClock.ProbationMs));
+        Assert.Equal("y=0 z=0", log.Clean(afterMs: CompactedLog.DayMs));
+    }
+
     /// <returns>The log's start offset after some time with retention.</returns>
     private long StartAfter(TimeSpan time)
     {

@@ -87,6 +87,11 @@ internal sealed class LogRun
                 Try(Collect);
             }
 
+            if (_random.Next(8) == 0)
+            {
+                Try(Erase);
+            }
+
             CheckHandles();
             if (_store is { Failure: { } failure } && _random.Next(5) == 0)
             {
@@ -106,6 +111,44 @@ internal sealed class LogRun
         Tell("Collect.");
         _store!.WatchSpaceOnce();
         Beside(_store.CollectOnce, _ => Meanwhile());
+    }
+
+    private void Erase()
+    {
+        Tell("Erase.");
+        if (_store!.Failure is null && _random.Next(2) == 0)
+        {
+            _store.Eraser.BeginInterval();
+        }
+
+        for (var turns = _random.Next(3); turns > 0 && _store.Failure is null; turns--)
+        {
+            Beside(() => _store.Eraser.TakeTurn(), _ => WriterGoesOn());
+            WriterGoesOn();
+        }
+
+        if (_disk.IsOff)
+        {
+            throw new PowerLossException();
+        }
+    }
+
+    /// <summary>The length of the first batch if it is the expected one, which may have lost its records below the start. Otherwise 0.</summary>
+    private static int Match(ReadOnlyMemory<byte> bytes, byte[] expected, Offset start)
+    {
+        if (bytes.Span.StartsWith(expected))
+        {
+            return expected.Length;
+        }
+
+        RecordBatchHeader.TryRead(expected, out var header);
+        if (header.BaseOffset >= start || !RecordBatchHeader.TryRead(bytes.Span, out var found) || (found.BaseOffset, found.NextOffset, found.LeaderEpoch) != (header.BaseOffset, header.NextOffset, header.LeaderEpoch))
+        {
+            return 0;
+        }
+
+        var isTail = expected.AsSpan().EndsWith(bytes.Span[RecordBatchHeader.Size..found.SizeInBytes]);
+        return isTail && found.RecordCount >= header.NextOffset - start ? found.SizeInBytes : 0;
     }
 
     private void CheckHandles()
@@ -583,8 +626,9 @@ internal sealed class LogRun
         for (var i = first; at < bytes.Length; i++)
         {
             Assert.True(model.Batches[i].Next <= upTo, "Read beyond the limit.");
-            Assert.True(bytes.AsSpan(at).StartsWith(model.Batches[i].Bytes), $"{model.Topic} reads otherwise at {model.Batches[i].Base} than what was appended.");
-            at += model.Batches[i].Bytes.Length;
+            var length = Match(bytes.AsMemory(at), model.Batches[i].Bytes, log.StartOffset);
+            Assert.True(length > 0, $"{model.Topic} reads otherwise at {model.Batches[i].Base} than what was appended.");
+            at += length;
             Assert.True(i > first || read.NextOffset >= model.Batches[i].Next);
         }
 
@@ -787,8 +831,9 @@ internal sealed class LogRun
             var bytes = Bytes(read);
             for (var at = 0; at < bytes.Length; index++)
             {
-                Assert.True(index < expected.Count && bytes.AsSpan(at).StartsWith(expected[index].Bytes), $"{what}: what reads at {from} + {at} bytes was not appended there.");
-                at += expected[index].Bytes.Length;
+                var length = index < expected.Count ? Match(bytes.AsMemory(at), expected[index].Bytes, log.StartOffset) : 0;
+                Assert.True(length > 0, $"{what}: what reads at {from} + {at} bytes was not appended there.");
+                at += length;
             }
 
             Assert.InRange(read.NextOffset.Value, expected[index - 1].Next.Value, index < expected.Count ? expected[index].Base.Value : log.EndOffset.Value);

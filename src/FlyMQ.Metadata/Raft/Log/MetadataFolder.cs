@@ -34,7 +34,7 @@ internal sealed class MetadataFolder(RaftOptions options, MetadataEvents events)
         {
             var aside = _folder + DamagedSuffix;
             _files.DeleteFolder(aside);
-            _files.RenameFolder(_folder, aside);
+            _files.MoveFolder(_folder, aside);
             _files.SyncFolder(Path.GetDirectoryName(Path.GetFullPath(_folder))!);
             events.SetAside(damage.Message, aside);
             return Recover();

@@ -1,22 +1,23 @@
-using System.Collections;
 using FlyMQ.Files;
-using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Kept;
 
-/// <summary>The pages of some kept files that segments refer to.</summary>
+/// <summary>The ranges of some kept files that segments refer to.</summary>
 /// <param name="generations">The files, ascending.</param>
-internal sealed class LivePages(long[] generations)
+internal sealed class LiveBatches(long[] generations)
 {
     private const int EntriesOfRead = 170;
 
-    private readonly BitArray?[] _pages = new BitArray?[generations.Length];
-    private readonly int[] _counts = new int[generations.Length];
+    private readonly List<(int Position, int Length)>?[] _batches = new List<(int, int)>?[generations.Length];
+    private readonly long[] _bytes = new long[generations.Length];
     private readonly bool[] _isDoubtful = new bool[generations.Length];
     private readonly byte[] _buffer = new byte[EntriesOfRead * PlaceEntry.Size];
 
-    /// <summary>The number of a file's pages that are needed. Null if a damaged or lost entry may refer to any of them.</summary>
-    public int? CountOf(int file) => _isDoubtful[file] ? null : _counts[file];
+    /// <summary>The number of entries so far that refer to a missing file between these.</summary>
+    public long Missing { get; private set; }
+
+    /// <summary>The bytes of a file that are needed. Null if a damaged or lost entry may refer to any of them.</summary>
+    public long? BytesOf(int file) => _isDoubtful[file] ? null : _bytes[file];
 
     /// <summary>Adds the entries of a <c>.places</c> file.</summary>
     public void Mark(IFile places)
@@ -66,24 +67,20 @@ internal sealed class LivePages(long[] generations)
         }
     }
 
-    /// <summary>The runs of pages that nothing refers to.</summary>
+    /// <summary>The ranges that nothing refers to.</summary>
     /// <param name="file">Its index.</param>
     /// <param name="length">Its length.</param>
-    public IEnumerable<(long Position, long Length)> DeadRanges(int file, long length)
+    public IEnumerable<(long Position, long Length)> Gaps(int file, long length)
     {
-        var (pages, dead) = (_pages[file] ?? new BitArray(0), 0L);
-        for (var page = 0; page < pages.Length; page++)
+        var dead = 0L;
+        foreach (var batch in (_batches[file] ?? []).Order().TakeWhile(batch => batch.Position < length))
         {
-            if (pages[page])
+            if (dead < batch.Position)
             {
-                var live = (long)page * ChunkPool.PageSize;
-                if (dead < live)
-                {
-                    yield return (dead, live - dead);
-                }
-
-                dead = live + ChunkPool.PageSize;
+                yield return (dead, batch.Position - dead);
             }
+
+            dead = Math.Max(dead, (long)batch.Position + batch.Length);
         }
 
         if (dead < length)
@@ -110,16 +107,11 @@ internal sealed class LivePages(long[] generations)
     {
         if (Array.BinarySearch(generations, entry.Place.Generation) is not (>= 0 and var file))
         {
+            Missing += entry.Place.Generation < generations[^1] ? 1 : 0;
             return;
         }
 
-        var last = (int)(((long)entry.Place.Position + entry.Length - 1) / ChunkPool.PageSize);
-        var pages = _pages[file] ??= new BitArray(0);
-        pages.Length = Math.Max(pages.Length, last + 1);
-        for (var page = entry.Place.Position / ChunkPool.PageSize; page <= last; page++)
-        {
-            _counts[file] += pages[page] ? 0 : 1;
-            pages[page] = true;
-        }
+        (_batches[file] ??= []).Add((entry.Place.Position, entry.Length));
+        _bytes[file] += entry.Length;
     }
 }
