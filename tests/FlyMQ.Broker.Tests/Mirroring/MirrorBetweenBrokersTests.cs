@@ -163,6 +163,19 @@ public sealed class MirrorBetweenBrokersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_tiered_copy_uploads_the_records_that_its_source_deletes()
+    {
+        await _there.AppendAsync(Topic, Batches.Of("a", "b"));
+        await _target.MirrorAsync(_source, ("remote.storage.enable", "true"), ("remote.copy.lag.ms", "3600000"));
+        await _target.ReachesAsync(2);
+
+        await _source.Partition.DeleteRecordsAsync(new Offset(2));
+
+        await UntilAsync(() => _target.Partition.View.LogStartOffset.Value == 2, "the deletion");
+        Assert.Equal(2, _target.Metadata.Image.Topics[Topic].Pointers[0].End.Value);
+    }
+
+    [Fact]
     public async Task A_deleted_topic_stays_here_and_stops_when_it_is_created_again()
     {
         await _there.AppendAsync(Topic, Batches.Of("a"));

@@ -10,16 +10,14 @@ internal sealed class RandomBackups(SimulatedCluster cluster)
 {
     private readonly World _world = cluster.World;
 
-    /// <summary>The key holds until the topic gets a <c>remote.storage.enable</c> of its own.</summary>
-    public void Begin(Action<int, Action> repeat, bool setsKey)
+    /// <returns>How long the key should hold before the topic gets a <c>remote.storage.enable</c> of its own.</returns>
+    public int SetKeyAfter(int ms)
     {
-        if (setsKey)
-        {
-            cluster.Set(ConfigResource.AllBrokers, TieringConfigs.Backup, "true");
-        }
-
-        repeat(_world.Any(1500, 100_000), Request);
+        _world.After(ms, () => cluster.Set(ConfigResource.AllBrokers, TieringConfigs.Backup, "true"));
+        return _world.Random.Next(1, 8000);
     }
+
+    public void Begin(Action<int, Action> repeat) => repeat(_world.Any(1500, 100_000), Request);
 
     private void Request()
     {

@@ -55,6 +55,8 @@ internal sealed class TieredRun(SimulatedCluster cluster)
             Compacted is null ? _world.Any(0, 0, 3000)
             : isAlwaysTiered ? 0
             : _world.Random.Next(8000);
+        var backups = new RandomBackups(cluster);
+        onAtMs += !isAlwaysTiered && _world.Chance(0.4) ? backups.SetKeyAfter(onAtMs) : 0;
         _world.After(onAtMs, () =>
             cluster.SwitchTiering(isOn: true, Compacted is null ? _world.Any(0, 0, 1500) : _world.Any(0, 1500, -1))
         );
@@ -62,7 +64,7 @@ internal sealed class TieredRun(SimulatedCluster cluster)
         repeat(_world.Any(4000, 100_000, 100_000), isAlwaysTiered ? () => { } : SwitchOff);
         Compacted?.Begin(repeat, stopsUploads: !isAlwaysTiered);
         repeat(600, Consume);
-        new RandomBackups(cluster).Begin(repeat, setsKey: onAtMs > 0 && _world.Chance(0.5));
+        backups.Begin(repeat);
     }
 
     /// <summary>The cluster is whole. All records have to reach the bucket, be read from there, and leave no garbage.</summary>
