@@ -2,7 +2,7 @@
 """Holds a build to what make.py wrote. ReleaseTests runs it.
 
 usage: check.py FLYMQ FLYMQ_CLI surface
-       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz [grow]
+       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz [grow | restore]
 """
 
 import contextlib
@@ -138,15 +138,29 @@ def check_folder(program: Path, cli: Path, archive: Path, scratch: Path, with_bu
         assert verified.returncode == 0, verified.stdout + verified.stderr
 
 
+def check_restore(program: Path, _cli: Path, archive: Path, scratch: Path, with_bucket: dict[str, str]) -> None:
+    """Makes a new node of the release's bucket alone. Its last batch was not uploaded."""
+    expected, _ = unpack(archive, scratch)
+    folder = scratch / "restored"
+    flags = [f"--{key}={value}" for key, value in (with_bucket | {"data_dir": str(folder)}).items()]
+    ran = run(program, "restore", "--from", f"s3://{bucket.NAME}/flymq", *flags)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    records = [line for line in expected["content"] if line.startswith(f"record {bucket.TOPIC}-0 ")]
+    with Broker(program, folder, with_bucket) as broker, broker.client() as client:
+        _, *found = content.describe_partition(broker, client, bucket.TOPIC, 0)
+        same(records[:-2], found, "After the restore")
+        bucket.write(broker, first=len(found), batches=2)
+
+
 def main() -> None:
-    if len(sys.argv) < 4 or sys.argv[4:] not in ([], ["grow"]):
+    if len(sys.argv) < 4 or sys.argv[4:] not in ([], ["grow"], ["restore"]):
         sys.exit(__doc__)
     program, cli = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
     with tempfile.TemporaryDirectory(prefix="flymq-release-") as scratch:
         if sys.argv[3] == "surface":
             check_surface(program, cli, Path(scratch))
         else:
-            check = check_growth if sys.argv[4:] else check_folder
+            check = {"": check_folder, "grow": check_growth, "restore": check_restore}["".join(sys.argv[4:])]
             with bucket.served(Path(scratch) / "bucket") as with_bucket:
                 check(program, cli, HERE / sys.argv[3], Path(scratch), with_bucket)
     print(f"{sys.argv[3]} holds")

@@ -86,6 +86,37 @@ public sealed class RestoreTests
             );
     }
 
+    [Fact]
+    public void A_restore_from_an_earlier_catalog_is_refused_once_a_sweep_may_have_taken_its_objects()
+    {
+        var (earlier, version) = (Topic, _image.Version);
+        Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: version, Fence: 0));
+
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Restore("expired", TierSource.Here, version - 1));
+        Assert.Equal(ErrorCode.None, Restore("kept", TierSource.Here, version));
+        Assert.Equal(ErrorCode.None, Restore("cut", "other/", version));
+        Assert.Equal([TierSource.Here, "other/"], _image.Topics["cut"].Pointers[0].Sources.Select(source => source.Root));
+
+        Apply(new DeleteTopics(Guid.NewGuid(), [TopicId]) { TrashAtMs = 1 });
+        Apply(new EmptyTrash(Guid.NewGuid(), [TopicId]));
+        _image = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Restore("given-up", TierSource.Here, version));
+
+        Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: _image.Version, Fence: _image.Version));
+        Assert.Equal(TopicId, Assert.Single(_image.Tiers!.GivenUp).Id);
+        Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: _image.Version, Fence: _image.Version));
+        Assert.Empty(_image.Tiers!.GivenUp);
+
+        ErrorCode Restore(string name, string root, long reliesOn) =>
+            Apply(
+                new RestoreTopic(Guid.NewGuid(), NewTopicOf(Guid.NewGuid(), name, [8]), new(root, TopicId))
+                {
+                    Foreign = earlier,
+                    ReliesOn = reliesOn,
+                }
+            );
+    }
+
     private static NewTopic NewTopicOf(Guid id, string name, ImmutableArray<int> replicas) =>
         new(
             id,

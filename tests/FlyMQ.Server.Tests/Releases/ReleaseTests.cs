@@ -29,6 +29,9 @@ public sealed class ReleaseTests
     public Task A_single_node_of_a_release_grows_into_three_as_the_manual_says(string archive) =>
         CheckAsync(archive, "grow");
 
+    [Fact, Trait("long", "releases")]
+    public Task A_node_is_restored_from_the_bucket_of_a_release() => CheckAsync("84008379/clean.tar.xz", "restore");
+
     [Fact, Trait("scaled", "releases")]
     public Task What_the_releases_offered_still_works() => CheckAsync("surface");
 
