@@ -243,7 +243,9 @@ public sealed partial class Partition
                 ? _leader?.Cleaning ?? _follower?.Cleaning ?? default
                 : default;
             others = Offset.Min(others, bounds?.TombstonesMayGoBelow ?? others);
-            return new CleaningLimits(_view.LastStableOffset, _view.HighWatermark, others)
+            // A restore to a time needs the values that later ones replace, so a backup gets them first.
+            var uploaded = bounds is { IsBackup: true } && remote!.Cleaning is not null ? bounds.Next : _view.LastStableOffset;
+            return new CleaningLimits(Offset.Min(_view.LastStableOffset, uploaded), _view.HighWatermark, others)
             {
                 Goal = goal,
                 KeepsTransactions = keepsTransactions,

@@ -179,6 +179,24 @@ public sealed class BackupScenarios : Scenario
     }
 
     [Fact]
+    public void With_a_backup_no_replica_compacts_a_value_that_the_bucket_has_not_got()
+    {
+        Begin(new ClusterSettings { Tiering = Eager, Compaction = new() { MinDirtyRatio = 0 }, Keys = 3 });
+        SwitchOn(isBackup: true);
+        Tiers.Bucket.Refuses = (_, _, key) => key.EndsWith(".data", StringComparison.Ordinal);
+        Write(A, 20);
+        var written = LocalRecordsOf(A);
+        Array.ForEach(Cluster.Nodes, node => Of(node).Log.EndSegment());
+        Write(A, 1);
+        World.Run(5000);
+
+        Assert.All(Cluster.Nodes, node => Assert.Equal(written, LocalRecordsOf(node).SkipLast(1)));
+
+        Tiers.Bucket.Mend();
+        Until(() => Cluster.Nodes.All(node => LocalRecordsOf(node).Count <= 4));
+    }
+
+    [Fact]
     public void A_topic_whose_backup_has_outlived_its_disks_stays_tiered_without_the_key()
     {
         Begin(new ClusterSettings { Tiering = Eager, ChecksElectable = false });
