@@ -15,10 +15,10 @@ namespace FlyMQ.Server.Tests;
 /// </summary>
 public sealed class WaitingMethodsTests
 {
-    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, the loop of the mirrors, and steps of the start, the stop and a restore.</summary>
+    /// <summary>Only one of each runs at a time: the making of the metrics page, the copying of arrival times, the loop of the mirrors, and steps of the start, the stop, a restore and a check of the configuration.</summary>
     private static readonly string[] Alone = ["GroupLags.<TakeAsync>", "LocalPartitions.<LeaveUnknownLogsAsync>", "ReplicaStore.<OpenAsync>", "BrokerLifecycle.<LeaveAsync>",
         "ArrivalExchange.<LookAsync>", "MembershipAudit.<RecordShutdownAsync>", "ClusterRestore.<PlanAsync>", "ClusterRestore.<WriteAsync>", "RestoredGroups.<WriteAsync>",
-        "MirrorsSection.<WriteAsync>", "MirrorServices.<RunAsync>", "MirrorServices.<LinkAsync>", "MirrorServices.<TryReportAsync>"];
+        "OwnObjects.<ProblemOfAsync>", "MirrorsSection.<WriteAsync>", "MirrorServices.<RunAsync>", "MirrorServices.<LinkAsync>", "MirrorServices.<TryReportAsync>"];
 
     /// <summary>These compare one image with a mirror's source. Only the controller and users with Alter on the cluster begin them.</summary>
     private static readonly string[] OfOperators = ["Comparison.<OfAsync>", "MirrorPlanner.<PlanAsync>"];
