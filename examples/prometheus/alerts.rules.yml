@@ -632,8 +632,21 @@ groups:
           severity: critical
         annotations:
           summary: "FlyMQ at {{ $labels.instance }} has found a missing or damaged object in its bucket"
-          description: "Consumers stop at its records. Runbook: the broker's log names the object; bring it back from the bucket's versions or its replica."
+          description: "The broker mends what it can. Runbook: the broker's log names the object; find out what has deleted or changed it."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqtieredobjectlost"
+
+      # Only the leader of the quorum tells it, so that there is one alert.
+      - alert: FlyMQBucketLacksRecords
+        expr: |
+          flymq_tiering_lost_offsets{job="flymq"} > 0
+            and on (job, instance) flymq_cluster_leader{job="flymq"} == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The bucket of FlyMQ at {{ $labels.instance }} lacks {{ $value }} offsets"
+          description: "Consumers stop at them, and a restore would lack them. Runbook: flymq-cli tiering status lists them; bring their objects back, or give them up."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqbucketlacksrecords"
 
       # Only the leader of the quorum tells it, so that there is one alert.
       - alert: FlyMQTieringStopped

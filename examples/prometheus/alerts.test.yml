@@ -1689,8 +1689,36 @@ tests:
           - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
             exp_annotations:
               summary: "FlyMQ at a:9094 has found a missing or damaged object in its bucket"
-              description: "Consumers stop at its records. Runbook: the broker's log names the object; bring it back from the bucket's versions or its replica."
+              description: "The broker mends what it can. Runbook: the broker's log names the object; find out what has deleted or changed it."
               runbook_url: "/user/runbooks.md#flymqtieredobjectlost"
+
+  # FlyMQBucketLacksRecords: a loss that stays; another node of that cluster; a loss that is mended in two minutes.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_tiering_lost_offsets{job="flymq", instance="a:9094"}'
+        values: '0x5 300x10'
+      - series: 'flymq_cluster_leader{job="flymq", instance="a:9094"}'
+        values: '1x16'
+      - series: 'flymq_tiering_lost_offsets{job="flymq", instance="b:9094"}'
+        values: '0x5 300x10'
+      - series: 'flymq_cluster_leader{job="flymq", instance="b:9094"}'
+        values: '0x16'
+      - series: 'flymq_tiering_lost_offsets{job="flymq", instance="c:9094"}'
+        values: '0x5 300x1 0x8'
+      - series: 'flymq_cluster_leader{job="flymq", instance="c:9094"}'
+        values: '1x16'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlyMQBucketLacksRecords
+        exp_alerts: []
+      - eval_time: 13m
+        alertname: FlyMQBucketLacksRecords
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094" }
+            exp_annotations:
+              summary: "The bucket of FlyMQ at a:9094 lacks 300 offsets"
+              description: "Consumers stop at them, and a restore would lack them. Runbook: flymq-cli tiering status lists them; bring their objects back, or give them up."
+              runbook_url: "/user/runbooks.md#flymqbucketlacksrecords"
 
   # FlyMQTieringStopped: the controller of a stopped cluster; another of its nodes; a cluster that works.
   - interval: 1m

@@ -133,10 +133,13 @@ public sealed record BrokerParts
     /// <summary>Null for the defaults.</summary>
     internal TieringOptions? Tiering { get; init; }
 
+    /// <inheritdoc cref="TierParts.MovedAt"/>
+    internal long? MovedAt { get; init; }
+
     /// <summary>The limits of the log cleaner as they are now. They hold for compaction in the bucket too.</summary>
     internal Func<Storage.Compaction.CleanerOptions>? CleanerNow { get; init; }
 
-    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketAddress, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { CleanerNow = CleanerNow, Configs = Configs };
+    internal TierSettings TierSettings => new(NodeId, NewObjectStore, BucketAddress, Tiering ?? new(), Producers, Time, Loggers.CreateLogger("FlyMQ.Tiering")) { MovedAt = MovedAt, CleanerNow = CleanerNow, Configs = Configs };
 
     /// <summary>Encrypts the credentials of mirrors.</summary>
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);

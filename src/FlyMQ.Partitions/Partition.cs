@@ -554,6 +554,8 @@ public sealed partial class Partition : ILogListener
 
     void ILogListener.OnExpired(LogConfig config, Offset below) => _remote?.OnExpired(config, below);
 
+    Offset ILogListener.TakeConfirmedBelow(Offset wanted) => _remote?.TakeConfirmedBelow(wanted) ?? Offset.Zero;
+
     void ILogListener.OnSnapshotNeeded()
     {
         lock (_gate)

@@ -221,6 +221,10 @@ public interface ILogListener
     {
     }
 
+    /// <summary>Local retention would delete the records below an offset, or none with zero. Each answer serves one pass. Called on the settler's thread.</summary>
+    /// <returns>The offset below which the bucket has just been seen to have them. Zero begins such a look, and the settler asks again soon.</returns>
+    internal Offset TakeConfirmedBelow(Offset wanted) => Offset.Zero;
+
     /// <summary>Batches have reached their segments, or the log starts later. Called on the settler's thread.</summary>
     /// <exception cref="IOException"/>
     internal void UpdateAbortIndexes(AbortIndexes folder)

@@ -104,10 +104,6 @@ internal sealed class Bucket(
     /// <summary>Fails unless the bucket has a catalog.</summary>
     public Task FindAsync(ObjectId catalog) => GetAsync(keys.Of(catalog), 0, 1);
 
-    /// <summary>Fails unless the partition's own folder has a manifest.</summary>
-    public Task FindAsync(TopicIdPartition partition, ManifestLink link) =>
-        GetAsync(keys.Of(partition, link.End, link.Id, ObjectKind.Manifest), 0, 1);
-
     /// <summary>Fails in an outage. That tells one from the failure of a single object, which must not hold up the others.</summary>
     public Task ProbeAsync() => ListAsync(keys.Catalogs, after: null);
 
@@ -132,15 +128,25 @@ internal sealed class Bucket(
             {
                 if (Crc32C.Compute(bytes.AsSpan(block.Position - blocks[0].Position, block.Bytes)) != block.Crc)
                 {
-                    throw Damaged(key, $"the {block.Bytes} bytes at {block.Position} do not match their checksum");
+                    throw Damaged(
+                        key,
+                        $"the {block.Bytes} bytes at {block.Position} do not match their checksum",
+                        range.Id
+                    );
                 }
             }
 
             return bytes;
         });
 
-    private static ObjectStoreException Damaged(string key, string reason) =>
-        new(ObjectFault.Damaged, $"The object {key} is damaged: {reason}.");
+    /// <summary>All bytes of a range's data, unchecked.</summary>
+    public Task<byte[]> GetDataAsync(TopicIdPartition partition, ManifestEntry range) =>
+        FirstFoundAsync(PlacesOf(partition, range.Base, range.Id, ObjectKind.Data), key =>
+            GetAsync(key, 0, (int)range.Bytes)
+        );
+
+    private static ObjectStoreException Damaged(string key, string reason, ObjectId? id = null) =>
+        new(ObjectFault.Damaged, $"The object {key} is damaged: {reason}.") { Damaged = id };
 
     private static async Task<T> FirstFoundAsync<T>(string[] places, Func<string, Task<T>> call)
     {
@@ -199,7 +205,7 @@ internal sealed class Bucket(
         }
         catch (MetadataFormatException e)
         {
-            throw Damaged(key, e.Message);
+            throw Damaged(key, e.Message, kind == ObjectKind.Index ? id : null);
         }
     }
 

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Formats;
@@ -28,12 +30,33 @@ internal sealed class NodeTiers(TierParts parts)
 
     /// <summary>Why this node neither uploads nor deletes tiered records, in a sentence; null if it does.</summary>
     public string? Stoppage =>
-        parts.Image().Tiers?.Stranger is not null ? "Another cluster with this id has written a catalog to the bucket."
+        parts.Image().Tiers is { Stranger: not null, Catalog: null }
+            ? "This cluster is a copy, or has no catalog of its own, and the bucket is another's with this id."
+        : parts.Image().Tiers?.Stranger is not null
+            ? "Another cluster with this id has written a catalog to the bucket."
+        : MayBeCopy
+            ? "This node's data folder has moved. It waits a few minutes for a sign that its original still runs."
         : parts.Store is null && Logs().Length > 0 ? "This node has tiered partitions, and its settings name no bucket."
         : null;
 
     /// <summary>Says how many records wait for an operator in the partitions that this node leads; null if none do.</summary>
     public string? HoldWarning { get; set; }
+
+    /// <summary>The node's folder has moved, and no controller of this cluster has earned the bucket since.</summary>
+    public bool MayBeCopy =>
+        parts.MovedAt is { } movedAt
+        && parts.Image().Tiers is { } known
+        && Math.Max(known.Catalog?.Version ?? 0, known.Fence) <= movedAt;
+
+    /// <summary>The bucket is this cluster's, as far as the image tells.</summary>
+    public bool MayWrite => parts.Image().Tiers is { Catalog: not null, Stranger: null } && !MayBeCopy;
+
+    /// <summary>This process has seen the cluster's catalog in its bucket, so its settings name the right one.</summary>
+    public bool HasFoundBucket
+    {
+        get => _hasFoundBucket;
+        set => _hasFoundBucket = value;
+    }
 
     /// <summary>The bucket for work in the background. It repeats a call without an answer, and reports each failure.</summary>
     public Bucket BucketFor(TierWork work, Partition? partition = null)
@@ -57,6 +80,38 @@ internal sealed class NodeTiers(TierParts parts)
             _hasFoundBucket = true;
         }
     }
+
+    /// <summary>Whether the bucket lists the cluster's last catalog now, and no stranger's.</summary>
+    /// <exception cref="ObjectStoreException"/>
+    public async Task<bool> OwnsBucketAsync()
+    {
+        var listed = await ListLastCatalogsAsync().ConfigureAwait(false);
+        var isOwn = MayWrite && listed.Count > 0 && !listed.Exists(parts.Image().Tiers!.IsStranger);
+        _hasFoundBucket |= isOwn;
+        return isOwn;
+    }
+
+    /// <summary>The catalogs from the announced one's version on.</summary>
+    /// <exception cref="ObjectStoreException"/>
+    public async Task<List<ObjectId>> ListLastCatalogsAsync()
+    {
+        List<ObjectId> catalogs = [];
+        var keys = Bucket.Keys;
+        var after = parts.Image().Tiers!.Catalog is { } known ? $"{keys.Catalogs}{known.Version:D20}" : null;
+        ObjectPage page;
+        do
+        {
+            page = await Bucket.ListAsync(keys.Catalogs, after).ConfigureAwait(false);
+            catalogs.AddRange(page.Objects.Select(found => keys.CatalogOrNull(found.Key)).OfType<ObjectId>());
+            after = page.HasMore ? page.Objects[^1].Key : null;
+        } while (page.HasMore);
+        return catalogs;
+    }
+
+    /// <summary>False also while the cluster's level has no such reports.</summary>
+    public async Task<bool> TryReportAsync(params ImmutableArray<TierLoss> losses) =>
+        MetadataVersions.Of(parts.Image()) >= MetadataVersions.Backups
+        && (await parts.ProposeAsync(new ReportLosses(parts.NewId(), losses)).ConfigureAwait(false)).IsOk;
 
     public TieredLog[] Logs()
     {

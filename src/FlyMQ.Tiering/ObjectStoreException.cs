@@ -1,3 +1,5 @@
+using FlyMQ.Metadata.Tiers;
+
 namespace FlyMQ.Tiering;
 
 /// <summary>Why a call of an <see cref="IObjectStore"/> has failed.</summary>
@@ -41,6 +43,9 @@ internal sealed class ObjectStoreException(ObjectFault fault, string message, Ex
         : this(FaultOf(cause), message, inner) => Cause = cause;
 
     public ObjectFault Fault => fault;
+
+    /// <summary>The range whose data or index does not match its checksum; else null.</summary>
+    public ObjectId? Damaged { get; init; }
 
     public StoreCause Cause { get; }
 

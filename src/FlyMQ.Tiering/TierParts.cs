@@ -48,6 +48,9 @@ internal sealed record TierParts
     /// <summary>Waits for so many milliseconds, or until <see cref="Stopping"/> is cancelled.</summary>
     public required Func<int, Task> PauseAsync { get; init; }
 
+    /// <summary>The image version at which the node's folder was first seen at another place than before; else null.</summary>
+    public long? MovedAt { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required Func<Guid> NewId { get; init; }

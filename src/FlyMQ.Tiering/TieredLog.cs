@@ -8,6 +8,7 @@ using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Retention;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Mending;
 using FlyMQ.Tiering.Reading;
 
 namespace FlyMQ.Tiering;
@@ -27,6 +28,7 @@ internal sealed class TieredLog : IRemoteLog
     private volatile LocalRetention _retention = new(-1, -1, Offset.Zero);
     private volatile KnownManifest? _known;
     private volatile Expiry? _expiry;
+    private volatile TierPointer? _cataloged;
     private volatile CleaningFigures _cleaning = new();
 
     // The oldest pointer that waits for a catalog. A busy partition's newest always would.
@@ -36,6 +38,7 @@ internal sealed class TieredLog : IRemoteLog
     {
         (Partition, _tiers, _restarts) = (partition, tiers, new Backoff(tiers.Parts));
         (_pointer, _uncataloged, _config) = (pointer, pointer, config);
+        Trust = new ReplicaTrust(tiers, partition.Id);
         Update(pointer, config);
     }
 
@@ -47,6 +50,11 @@ internal sealed class TieredLog : IRemoteLog
 
     /// <summary>An announced catalog names the ranges below it as they were uploaded.</summary>
     public Offset CatalogedBelow => _retention.SavedBelow;
+
+    /// <summary>The last pointer of which a catalog is known to have all records. Null before the first.</summary>
+    public TierPointer? Cataloged => _cataloged;
+
+    public ReplicaTrust Trust { get; }
 
     public TieringConfig Config => _config;
 
@@ -98,7 +106,7 @@ internal sealed class TieredLog : IRemoteLog
         }
     }
 
-    /// <summary>Lets local retention take the records whose commits a catalog has.</summary>
+    /// <summary>Lets local retention ask for the records whose commits a catalog has.</summary>
     public void OnCatalog(ObjectId catalog)
     {
         lock (_gate)
@@ -108,7 +116,7 @@ internal sealed class TieredLog : IRemoteLog
             {
                 _retention =
                     saved.End > _retention.SavedBelow ? _retention with { SavedBelow = saved.End } : _retention;
-                _uncataloged = _pointer;
+                (_cataloged, _uncataloged) = (saved, _pointer);
             }
         }
     }
@@ -147,6 +155,8 @@ internal sealed class TieredLog : IRemoteLog
         ?? (_known is { } known && known.Pointer.Rewrites == pointer.Rewrites ? known.Manifest : null);
 
     public void OnExpired(LogConfig config, Offset below) => _expiry = new Expiry(config, below);
+
+    public Offset TakeConfirmedBelow(Offset wanted) => Trust.TakeConfirmedBelow(wanted);
 
     public RemoteRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch)
     {
@@ -218,6 +228,7 @@ internal sealed class TieredLog : IRemoteLog
         catch (ObjectStoreException e)
         {
             _restarts.NoteFailure();
+            Trust.OnFailure(e);
             _tiers.Parts.Events.Failed(TierWork.Download, e, Partition);
             return null;
         }

@@ -14,9 +14,11 @@ internal enum TierWork
     Groups,
     Copy,
     Compaction,
+    Check,
+    Repair,
 }
 
-/// <summary>The log lines of tiering (ids 9000–9099), and its count of failures. Any thread.</summary>
+/// <summary>The log lines of tiering (ids 9000–9199), and its count of failures. Any thread.</summary>
 internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
 {
     /// <summary>In an outage every partition fails, again and again.</summary>
@@ -71,6 +73,17 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         var level = kind.Fault is ObjectFault.Unreachable ? LogLevel.Warning : LogLevel.Error;
         var subject = partition is null ? "the cluster" : $"{partition.Topic}-{partition.Id.Partition}";
         Failed(level, work, subject, error.Message);
+    }
+
+    /// <summary>A comparison has found objects missing or damaged.</summary>
+    public void Lacks(string topic, int partition, int objects, string firstKey)
+    {
+        lock (_gate)
+        {
+            _badObjects += objects;
+        }
+
+        Lost(topic, partition, objects, firstKey);
     }
 
     [LoggerMessage(
@@ -145,6 +158,27 @@ internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
         "The sweep spares a partition, because it cannot tell what an old catalog needs there. {Reason}"
     )]
     public partial void Spared(string reason);
+
+    [LoggerMessage(
+        9121,
+        LogLevel.Warning,
+        "{Topic}-{Partition} is mended in the bucket, as far as its other objects and this node's log allow."
+    )]
+    public partial void Mended(string topic, int partition);
+
+    [LoggerMessage(
+        9122,
+        LogLevel.Warning,
+        "The lost offsets {First} to {Last} of {Topic}-{Partition} are being given up, as an operator has asked. Readers skip them."
+    )]
+    public partial void GivenUp(string topic, int partition, Offset first, Offset last);
+
+    [LoggerMessage(
+        9120,
+        LogLevel.Error,
+        "The bucket has lost objects of {Topic}-{Partition}: {Objects}, the first of them {Key}. Local files with their records stay, and are uploaded again. See: flymq-cli tiering status"
+    )]
+    private partial void Lost(string topic, int partition, int objects, string key);
 
     [LoggerMessage(
         EventId = 9000,

@@ -14,6 +14,9 @@ internal sealed record TieringOptions
     /// <summary>The least time between two catalogs, and between two uploads of a shard's groups. Local files wait for a catalog.</summary>
     public long CatalogIntervalMs { get; init; } = 60_000;
 
+    /// <summary>A catalog is written after so long even if nothing has changed. A copy of the cluster tells by it that its original runs.</summary>
+    public long QuietCatalogMs { get; init; } = 60_000;
+
     /// <summary>Null if catalogs have no users.</summary>
     public CatalogSecret? CatalogSecret { get; init; }
 

@@ -30,6 +30,11 @@ internal static class Adoption
             throw ApiException.Bad("Ask with dry_run=true first, and send that answer's plan.");
         }
 
+        if (await TryClaimEmptyAsync(call, body) is { } claimed)
+        {
+            return claimed;
+        }
+
         var catalog = await FindAsync(call);
         var plan = await PlanAsync(call, catalog);
         if (call.DryRun)
@@ -57,6 +62,37 @@ internal static class Adoption
             // If this fails too, the controller ends the hold later.
             await call.Parts.Metadata.ProposeAsync(new HoldPartitions(Guid.NewGuid(), []), CancellationToken.None);
             throw;
+        }
+    }
+
+    /// <returns>Null unless the bucket has lost all of the cluster's objects.</returns>
+    private static async Task<AdoptionResult?> TryClaimEmptyAsync(AdminCall call, AdoptStranger body)
+    {
+        const string Plan = "empty";
+        await call.CatchUpAsync();
+        try
+        {
+            if (
+                call.Cluster.Backend.Broker.Tiering is not { Tiers: { Parts.Store: not null } tiers }
+                || (!call.DryRun && body.Plan != Plan)
+                || !await EmptyBucket.LacksAllAsync(tiers)
+            )
+            {
+                return null;
+            }
+
+            var result = new AdoptionResult(call.DryRun, Plan, Catalog: "", call.Now, [], [], []);
+            if (!call.DryRun)
+            {
+                await EmptyBucket.ClaimAsync(tiers);
+                call.Parts.Audit.Record(EventOf(call, result));
+            }
+
+            return result;
+        }
+        catch (ObjectStoreException e)
+        {
+            throw RefusalOf(e);
         }
     }
 
@@ -118,10 +154,7 @@ internal static class Adoption
         }
         catch (ObjectStoreException e)
         {
-            throw Refusal(
-                e.Fault == ObjectFault.Unreachable ? Status503ServiceUnavailable : Status409Conflict,
-                e.Message
-            );
+            throw RefusalOf(e);
         }
     }
 
@@ -176,6 +209,12 @@ internal static class Adoption
                     )),
             ],
         };
+
+    private static ApiException RefusalOf(ObjectStoreException failure) =>
+        Refusal(
+            failure.Fault == ObjectFault.Unreachable ? Status503ServiceUnavailable : Status409Conflict,
+            failure.Message
+        );
 
     private static ApiException Refusal(int status, string detail) => new(new HttpProblem(status, detail));
 }

@@ -33,6 +33,9 @@ internal static class TieringRoutes
             .WithName("purgeDeletedTopic")
             .Declare("Gives up a deleted topic, by name or id", alter);
         api.MapPost("/tiering/backup", BackupRoute.BackUpAsync).Declare("Uploads all records that wait", alter);
+        api.MapDelete("/tiering/losses/{topic}", BucketLosses.GiveUpAsync)
+            .WithName("giveUpLostRecords")
+            .Declare("Gives up the records of a topic that the bucket has lost", alter);
         api.MapPost("/tiering/adopt", Adoption.AdoptAsync).Declare("Takes over another cluster's catalog", alter);
     }
 
@@ -83,7 +86,8 @@ internal static class TieringRoutes
                     .SelectMany(report => report.Status!.Problems)
                     .Where(problem => problem.Reason.StartsWith("tiering_", StringComparison.Ordinal)),
             ],
-            missing
+            missing,
+            BucketLosses.VisibleTo(call)
         );
     }
 

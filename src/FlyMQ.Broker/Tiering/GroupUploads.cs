@@ -29,7 +29,7 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
     private readonly ConcurrentDictionary<int, ReadShard> _saved = [];
     private long _nextMs = long.MinValue;
 
-    private bool MaySave => _parts.Store is not null && _parts.Image().Tiers is { Catalog: not null, Stranger: null };
+    private bool MaySave => _parts.Store is not null && tiers.MayWrite;
 
     public async Task RunOnceAsync()
     {

@@ -58,6 +58,7 @@ internal sealed class TierServices : IAsyncDisposable
                 OnDiskAsync = OnOwnThreadAsync,
                 Discard = local.Discard,
                 PauseAsync = ms => Task.Delay(TimeSpan.FromMilliseconds(ms), settings.Time, _loops.Ending),
+                MovedAt = settings.MovedAt,
                 Time = settings.Time,
                 NewId = Guid.NewGuid,
                 Events = new TieringEvents(settings.Logger, settings.Time),
@@ -174,6 +175,9 @@ internal sealed record TierSettings(
     public string Prefix => Address.Prefix;
 
     public required ConfigResolver Configs { get; init; }
+
+    /// <inheritdoc cref="TierParts.MovedAt"/>
+    public long? MovedAt { get; init; }
 
     public Func<CleanerOptions>? CleanerNow { get; init; }
 

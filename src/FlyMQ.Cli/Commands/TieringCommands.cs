@@ -10,7 +10,7 @@ namespace FlyMQ.Cli.Commands;
 internal static class TieringCommands
 {
     public static Command Create() =>
-        new("tiering", "The bucket of tiered topics, and its trash.") { Status(), Adopt(), Purge() };
+        new("tiering", "The bucket of tiered topics, and its trash.") { Status(), Adopt(), GiveUp(), Purge() };
 
     private static ApiCommand Status() =>
         new(
@@ -39,7 +39,7 @@ internal static class TieringCommands
                 run.Show(
                     new Answer(json, grid, ReportOf(tiering, topics).TableIfAny(grid).TableIfAny(TrashGrid(trash)))
                 );
-                run.ExitCode = tiering is { Stranger: null, Problems: [] } ? Exits.Ok : Exits.Bad;
+                run.ExitCode = tiering is { Stranger: null, Problems: [], Losses: null or [] } ? Exits.Ok : Exits.Bad;
             }
         );
 
@@ -72,12 +72,41 @@ internal static class TieringCommands
             report.Line($"Node {problem.Node}: {problem.Message}", Tone.Warning);
         }
 
+        if (tiering.Losses is [_, ..] losses)
+        {
+            report
+                .Line()
+                .Line("The bucket lacks these records. Replicas upload again what their disks have.", Tone.Bad)
+                .Table(
+                    Grid.Of(
+                        losses,
+                        ("topic", l => l.Topic),
+                        ("partition", l => l.Partition),
+                        ("first", l => l.FirstOffset),
+                        ("last", l => l.LastOffset),
+                        ("offsets", l => l.Offsets),
+                        ("state", l => l.State)
+                    )
+                );
+        }
+
         return tiering.Stranger is null
             ? report
             : report.Line(
                 $"The catalog {tiering.Stranger} stops tiering. See: flymq-cli tiering adopt --dry-run",
                 Tone.Bad
             );
+    }
+
+    private static ApiCommand GiveUp()
+    {
+        var topic = new Argument<string>("topic") { Description = "The topic's name." };
+        return new(
+            "give-up",
+            "Has readers skip the records that the bucket has lost for good. All other records stay.",
+            [topic, Inputs.DryRun, Inputs.Yes],
+            run => run.DeleteAsync(ApiPath.Of("tiering/losses", run.Get(topic)), "Give up these records for good")
+        );
     }
 
     private static ApiCommand Purge()
@@ -96,7 +125,7 @@ internal static class TieringCommands
         var acceptLoss = Inputs.Flag("--accept-loss", "Goes ahead though records are given up.");
         return new(
             "adopt",
-            "Takes over the catalog that stops tiering after a recovery, or after a start from a backup.",
+            "Takes over the bucket after a recovery, after a start from a backup, or after it has lost all objects.",
             [acceptLoss, Inputs.DryRun, Inputs.Yes],
             async run =>
             {
@@ -145,6 +174,14 @@ internal static class TieringCommands
             ("tiered_end", p => p.TieredEndOffset),
             ("reset", p => ((Cell)p.Reset).In(p.Reset ? Tone.Warning : Tone.Plain))
         );
+        if (result.Catalog == "")
+        {
+            var text =
+                $"The bucket has none of the cluster's objects, and {(result.DryRun ? "would be" : "was")} adopted as it is. "
+                + "Replicas upload again what their disks have.";
+            return new Answer(Json.Of(result), partitions, new Report().Line(text, Tone.Warning));
+        }
+
         var time = Cell.Time(result.CatalogTime.ToUnixTimeMilliseconds()).Text;
         var report = new Report()
             .Line($"The catalog {result.Catalog} {(result.DryRun ? "would be" : "was")} adopted.")

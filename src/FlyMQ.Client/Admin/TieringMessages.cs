@@ -7,6 +7,7 @@ namespace FlyMQ.Client.Admin;
 /// <param name="Stranger">The key of another cluster's catalog, which stops tiering. Null without one.</param>
 /// <param name="RestoringPartitions">Those that still read from the source of their restore.</param>
 /// <param name="Problems">Those of the nodes' health that concern the bucket.</param>
+/// <param name="Losses">The first 1,000 partitions of which the bucket lacks records.</param>
 internal sealed record TieringInfo(
     bool HasBucket,
     long TrashHours,
@@ -14,7 +15,20 @@ internal sealed record TieringInfo(
     string? Stranger,
     int RestoringPartitions,
     IReadOnlyList<HealthProblem> Problems,
-    IReadOnlyList<int> MissingNodes
+    IReadOnlyList<int> MissingNodes,
+    IReadOnlyList<BucketLoss>? Losses = null
+);
+
+/// <summary>The records of a partition that the bucket lacks. Whole ones may lie between the first and the last.</summary>
+/// <param name="Offsets">The number of lost offsets.</param>
+/// <param name="State">mending; lost, if the leader has no copy or the topic is deleted; or giving_up.</param>
+internal sealed record BucketLoss(
+    string Topic,
+    int Partition,
+    long FirstOffset,
+    long LastOffset,
+    long Offsets,
+    string State
 );
 
 /// <summary>A deleted topic whose records are still in the bucket.</summary>
@@ -32,7 +46,7 @@ internal sealed record TrashInfo(
 internal sealed record AdoptStranger(string? Plan = null);
 
 /// <param name="Plan">Changes with the catalog, with the partitions that are reset, and with the losses.</param>
-/// <param name="Catalog">The key of the other cluster's newest catalog.</param>
+/// <param name="Catalog">The key of the other cluster's newest catalog. Empty if the bucket has lost all of the cluster's objects.</param>
 /// <param name="CatalogTime">By the store's clock. What the other cluster has uploaded since is deleted.</param>
 /// <param name="Partitions">Those that change.</param>
 /// <param name="Trash">The catalog's tiered topics that this cluster lacks. They go to its trash.</param>

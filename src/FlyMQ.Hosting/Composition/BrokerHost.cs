@@ -144,6 +144,7 @@ internal sealed class BrokerHost : IRunningBroker
             TieringStoppage = _broker.Tiering?.Tiers.Stoppage,
             HasTieringFailed = _broker.Tiering?.Tiers.Parts.Events.HasFailed == true,
             RetentionHold = _broker.Tiering?.Tiers.HoldWarning,
+            IncompleteTiers = Metadata.Tiers.TierLoss.In(_metadata.Image).Count(),
             IsMirrorFailing = _broker.MirrorChecks.IsAnyFailing,
             RefusedForMemory = _guard!.HasRefused,
             Canary = _broker.Canary,
@@ -284,6 +285,7 @@ internal sealed class BrokerHost : IRunningBroker
 
         // An image that lacks the last deletions would expect logs that are gone.
         await _metadata.ReadBarrierAsync(cancellation);
+        var movedAt = await FolderOrigin.ReviewAsync(_files, options, _metadata, cancellation);
         NewAdminPassword = await new AdminPassword(options.DataDir, options.AdminPassword, _metadata, loggers.CreateLogger("FlyMQ.Server"))
             .ReviewAsync(_hasNewAdmin, _audit ?? (IAuditTrail)NoAuditTrail.Instance, cancellation) ?? NewAdminPassword;
         if (_metadata.Image.PartitionCount > _metadata.Limits.Partitions + ImageLimits.ReservedPartitions)
@@ -315,7 +317,7 @@ internal sealed class BrokerHost : IRunningBroker
             NewObjectStore = options is { Bucket.Name: not null, OpenBucket: { } open } ? () => open(options.Bucket) : null,
             BucketAddress = options.Bucket.Address, Tiering = options.Tiering, CleanerNow = storage.CleanerNow,
             SourceSeal = new(options.Cluster.IsCluster ? ClusterStart.SecretOf(options.Cluster, _files) : null),
-            IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
+            MovedAt = movedAt, IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
             HasCrashed = mayLackRecords, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
         });
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);

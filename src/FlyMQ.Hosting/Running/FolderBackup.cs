@@ -33,6 +33,7 @@ internal static class FolderBackup
             FolderSnapshot.Copy(files, source, partial, keptFreeBytes: sharesDisk ? options.Storage.MinFreeBytes : 0);
             CopyRights(source, partial);
             CopyRights(Path.Combine(source, "audit"), Path.Combine(partial, "audit"));
+            FolderOrigin.MarkBackup(files, partial);
             files.RenameFolder(partial, target);
             files.SyncAll(target);
         }

@@ -104,6 +104,8 @@ public static class CommandCodec
             (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),
             (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),
             (CommandType.AdoptCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AdoptCatalog.Read(head.Id, ref r)),
+            (CommandType.DisownBucket, 1, _, _, _) => new DisownBucket(head.Id),
+            (CommandType.ReportLosses, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportLosses.Read(head.Id, ref r)),
             (CommandType.HoldPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => HoldPartitions.Read(head.Id, ref r)),
             (CommandType.ExpireCatalogs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ExpireCatalogs.Read(head.Id, ref r)),
             (CommandType.RequestBackup, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RequestBackup.Read(head.Id, ref r)),

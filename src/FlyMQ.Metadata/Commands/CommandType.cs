@@ -49,6 +49,8 @@ internal enum CommandType
     RetryMirroredTopics = 77,
     CopyMirroredAcls = 79,
     ExpireCatalogs = 80,
+    DisownBucket = 82,
+    ReportLosses = 83,
     RequestBackup = 84,
     ReportBackups = 85,
     NoteInheritedConfigs = 86,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Commands;
@@ -40,6 +41,8 @@ internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int>
     internal override CommandResult Apply(ImageEdit edit)
     {
         SkipLostIds(edit);
+        // The lost voters may only be cut off.
+        DisownBucket.Disown(edit);
         foreach (var broker in edit.Image.Brokers.Values)
         {
             edit.Put(broker with { Fenced = true, Epoch = edit.Image.Version, Address = null });

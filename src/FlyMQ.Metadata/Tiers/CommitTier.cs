@@ -65,7 +65,7 @@ internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) :
                 var pointer = topic?.PointerOrNull(index) is { } stored ? changed?[index] ?? stored : null;
                 var error = pointer is null
                     ? ErrorCode.UnknownTopicOrPartition
-                    : Judge(change, pointer, topic!.Partitions[index], edit.Image.Tiers!);
+                    : Judge(change, pointer, topic!.Partitions[index], edit.Image);
                 if (error == ErrorCode.None)
                 {
                     (changed ??= topic!.Pointers.ToBuilder())[index] = Changed(pointer!, change, edit.Image.Version);
@@ -86,22 +86,25 @@ internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) :
         };
     }
 
-    private static ErrorCode Judge(TierChange change, TierPointer pointer, PartitionImage state, TierImage tiers) =>
+    private static ErrorCode Judge(TierChange change, TierPointer pointer, PartitionImage state, ClusterImage image) =>
         change.Manifest switch
         {
             _ when change.LeaderEpoch != state.LeaderEpoch => ErrorCode.FencedLeaderEpoch,
             null => ErrorCode.None,
             _ when change.Revision != pointer.Revision => ErrorCode.InvalidUpdateVersion,
             // A sweep may have deleted the upload's objects.
-            var manifest when manifest.Id.Version < tiers.Fence => ErrorCode.InvalidUpdateVersion,
-            _ when tiers.Stranger is not null => ErrorCode.InconsistentClusterId,
-            var manifest when !Advances(manifest, pointer) => ErrorCode.InvalidRequest,
+            var manifest when manifest.Id.Version < image.Tiers!.Fence => ErrorCode.InvalidUpdateVersion,
+            _ when image.Tiers!.Stranger is not null => ErrorCode.InconsistentClusterId,
+            var manifest when !Advances(manifest, pointer, image) => ErrorCode.InvalidRequest,
             _ => ErrorCode.None,
         };
 
-    // An upload raises the end, and the cleaner keeps it.
-    private static bool Advances(ManifestLink next, TierPointer pointer) =>
-        next.CleanedBelow >= pointer.CleanedBelow
+    // An upload raises the end, and the cleaner and a repair keep it. A repair may bring back uncleaned records.
+    private static bool Advances(ManifestLink next, TierPointer pointer, ClusterImage image) =>
+        (
+            next.CleanedBelow >= pointer.CleanedBelow
+            || (next.Rewrites > pointer.Rewrites && MetadataVersions.Of(image) >= MetadataVersions.Backups)
+        )
         && next.CleanedBelow <= next.End
         && (
             next.Rewrites == pointer.Rewrites

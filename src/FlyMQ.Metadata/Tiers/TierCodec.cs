@@ -118,7 +118,11 @@ internal static class TierCodec
         writer.List([.. tiers.Trash.Topics], Write);
         writer.Int(tiers.CatalogAtMs);
         var hasLaterFields =
-            tiers.KeptFrom != 0 || !tiers.GivenUp.IsEmpty || tiers.Inherited is not null || tiers.BackupAt != 0;
+            tiers.KeptFrom != 0
+            || !tiers.GivenUp.IsEmpty
+            || tiers.Inherited is not null
+            || tiers.BackupAt != 0
+            || !tiers.Losses.IsEmpty;
         if (tiers.HeldAt != 0 || hasLaterFields)
         {
             writer.Int(tiers.HeldAt);
@@ -134,14 +138,19 @@ internal static class TierCodec
             });
         }
 
-        if (tiers.Inherited is not null || tiers.BackupAt != 0)
+        if (tiers.Inherited is not null || tiers.BackupAt != 0 || !tiers.Losses.IsEmpty)
         {
             writer.Map(tiers.Inherited ?? ClusterImage.NoConfigs);
         }
 
-        if (tiers.BackupAt != 0)
+        if (tiers.BackupAt != 0 || !tiers.Losses.IsEmpty)
         {
             writer.Int(tiers.BackupAt);
+        }
+
+        if (!tiers.Losses.IsEmpty)
+        {
+            writer.List([.. tiers.Losses.Values.OrderBy(loss => (loss.Id.TopicId, loss.Id.Partition))], TierLoss.Write);
         }
     }
 
@@ -159,6 +168,7 @@ internal static class TierCodec
             GivenUp = reader.List(static (ref MetadataReader r) => new GivenUpTopic(r.Uuid(), r.Int())),
             Inherited = ReadInheritedOrNull(ref reader),
             BackupAt = reader.Int(),
+            Losses = (reader.AtEnd ? [] : reader.List(TierLoss.Read)).ToImmutableDictionary(loss => loss.Id),
         };
 
     private static ImmutableSortedDictionary<string, string>? ReadInheritedOrNull(ref MetadataReader reader) =>

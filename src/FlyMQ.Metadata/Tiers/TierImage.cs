@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tiers;
 
@@ -22,6 +23,10 @@ internal sealed record TierImage
 
     /// <summary>A catalog that another cluster with this id has written. It stops uploads, retention and sweeps.</summary>
     public ObjectId? Stranger { get; init; }
+
+    /// <summary>The partitions of which the bucket lacks records.</summary>
+    public ImmutableDictionary<TopicIdPartition, TierLoss> Losses { get; init; } =
+        ImmutableDictionary<TopicIdPartition, TierLoss>.Empty;
 
     /// <summary>The image version of the <see cref="HoldPartitions"/> that is in force; else 0.</summary>
     public long HeldAt { get; init; }

@@ -13,10 +13,10 @@ internal readonly record struct ObjectId(long Version, Guid Random);
 /// <param name="Bytes">The size of the manifest itself.</param>
 internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch)
 {
-    /// <summary>The cleaned offset. Below it no key has two records and no record is aborted. It never falls.</summary>
+    /// <summary>The cleaned offset. Below it no key has two records and no record is aborted. Only a repair lowers it.</summary>
     public Offset CleanedBelow { get; init; }
 
-    /// <summary>Counts the commits of the cleaner. Manifests with the same count differ only at their ends.</summary>
+    /// <summary>Counts the commits of the cleaner and of repairs. Manifests with the same count differ only at their ends.</summary>
     public long Rewrites { get; init; }
 }
 

@@ -165,6 +165,8 @@ internal static class HealthRules
         { DamagedLogs: > 0 and var damaged } => new Problem(
             "logs_damaged", string.Create(CultureInfo.InvariantCulture, $"Partition logs with a missing or damaged file: {damaged}. The broker's log says which."), Severe: false),
         { TieringStoppage: { } reason } => new Problem("tiering_stopped", $"{reason} Records of tiered topics stay on the disk.", Severe: false),
+        { IncompleteTiers: > 0 and var incomplete } => new Problem(
+            "tiering_incomplete", string.Create(CultureInfo.InvariantCulture, $"The bucket has lost records of {incomplete} partition{(incomplete == 1 ? "" : "s")}; flymq-cli tiering status says which."), Severe: false),
         { HasTieringFailed: true } => new Problem("tiering_failing", "Tiered storage has had a failure in the last two minutes; the broker's log says which and why.", Severe: false),
         { IsMirrorFailing: true } => new Problem("mirror_failing", "A mirror does not follow its source; flymq-cli mirror status says why.", Severe: false),
         { RetentionHold: { } warning } => new Problem("retention_held", warning, Severe: false),

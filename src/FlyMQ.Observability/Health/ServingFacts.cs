@@ -41,6 +41,9 @@ public sealed record ServingFacts
     /// <summary>Why tiered storage stands still, in a sentence; null if it does not.</summary>
     internal string? TieringStoppage { get; init; }
 
+    /// <summary>The cluster's partitions of which the bucket lacks records.</summary>
+    internal int IncompleteTiers { get; init; }
+
     /// <summary>Tiered storage has had a failure in the last two minutes.</summary>
     internal bool HasTieringFailed { get; init; }
 

@@ -23,6 +23,9 @@ internal interface IRemoteLog
     /// <inheritdoc cref="ILogListener.OnExpired"/>
     void OnExpired(LogConfig config, Offset below);
 
+    /// <inheritdoc cref="ILogListener.TakeConfirmedBelow"/>
+    Offset TakeConfirmedBelow(Offset wanted);
+
     /// <summary>Reads as <see cref="IPartitionLog.Read"/> does.</summary>
     RemoteRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch);
 

@@ -55,6 +55,11 @@ internal static class RecoverCommand
                 );
             }
 
+            if (recovery.Image.Tiers is not null && MetadataVersions.Of(recovery.Image) >= MetadataVersions.Backups)
+            {
+                output.Out.WriteLine("The cluster leaves its bucket alone until you run: flymq-cli tiering adopt");
+            }
+
             output.Out.WriteLine($"Never start the old data folders of {lost} again.");
             return CommandLine.Ok;
         }

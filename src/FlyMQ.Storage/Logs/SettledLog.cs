@@ -350,6 +350,9 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         }
     }
 
+    /// <summary>The last <see cref="Expire"/> has kept segments only because the bucket had not confirmed their records.</summary>
+    public bool AwaitsBucket { get; private set; }
+
     /// <summary>
     /// Gives up segments that retention no longer keeps. Clients are told of the new start, and the segments are dropped, once a checkpoint says so
     /// (<see cref="Checkpointed"/>): a start that somebody has seen never goes back.
@@ -360,6 +363,7 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
         // Outside of the gate: times may have to be read from files. Nobody but the settler changes the list.
         var config = log.AppliesRetention ? log.Config : OnlyBelowStart;
         var (upTo, unusedBelow) = (state.HighWatermark, Offset.Zero);
+        AwaitsBucket = false;
         if (log.Listener is { LocalRetention: { } local } tiered)
         {
             if (Expired(config, upTo, nowMs) is > 0 and var expired)
@@ -370,6 +374,11 @@ internal sealed class SettledLog(PartitionLog log, LogState state, ProducerSnaps
             config = config with { Delete = true, RetentionMs = local.Ms, RetentionBytes = local.Bytes };
             upTo = Offset.Min(upTo, Offset.Max(local.SavedBelow, state.StartOffset));
             unusedBelow = local.CleanedBelow;
+            var old = Expired(config, upTo, nowMs, unusedBelow);
+            var wanted = old < state.Segments.Length ? state.Segments[old].BaseOffset : state.TailStartOffset;
+            var confirmed = tiered.TakeConfirmedBelow(wanted > state.StartOffset ? wanted : Offset.Zero);
+            AwaitsBucket = confirmed == Offset.Zero && wanted > state.StartOffset;
+            upTo = Offset.Min(upTo, Offset.Max(confirmed, state.StartOffset));
         }
 
         var doomed = Expired(config, upTo, nowMs, unusedBelow);

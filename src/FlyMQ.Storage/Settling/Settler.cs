@@ -40,6 +40,7 @@ internal sealed class Settler : IDisposable
     private readonly TimeSpan _retentionInterval;
     private readonly LogStoreOptions _options;
     private readonly SpaceWatch _space;
+    private readonly HashSet<TopicIdPartition> _awaitBucket = [];
     private Job[] _jobs = [];
     private Task _preparing = Task.CompletedTask;
     private bool _checkpointWanted;
@@ -89,6 +90,7 @@ internal sealed class Settler : IDisposable
         [
             new Job(_store.Time, _retentionInterval, ExpireAll),
             new Job(_store.Time, FullRetentionInterval, ExpireIfFull),
+            new Job(_store.Time, FullRetentionInterval, ExpireConfirmed),
             new Job(_store.Time, TrimInterval, _chunks.TrimUnused),
             new Job(_store.Time, IdleFileInterval, CloseIdleFilesOnce),
             new Job(_store.Time, LeftFolderInterval, _store.DeleteLeftFoldersOnce),
@@ -200,6 +202,11 @@ internal sealed class Settler : IDisposable
                 {
                     expired += segments;
                     _checkpointer.Add(log);
+                }
+
+                if (log.FenceReason is null && log.Settled.AwaitsBucket)
+                {
+                    _awaitBucket.Add(log.Id);
                 }
             }
             catch (StorageShortageException)
@@ -376,6 +383,17 @@ internal sealed class Settler : IDisposable
         if (_store.IsFull || _store.LacksRoom)
         {
             ExpireAll();
+        }
+    }
+
+    // A look at the bucket counts only for a short time, and the next pass over all logs is minutes away.
+    private void ExpireConfirmed()
+    {
+        if (_awaitBucket.Count > 0 && _store.Failure is null)
+        {
+            PartitionLog[] logs = [.. _awaitBucket.Select(_logs.GetValueOrDefault).OfType<PartitionLog>()];
+            _awaitBucket.Clear();
+            _checkpointWanted |= Expire(logs) > 0;
         }
     }
 

@@ -4,7 +4,9 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Adopting;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Catalogs;
 
@@ -21,7 +23,9 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     private readonly TierParts _parts = tiers.Parts;
     private readonly Backoff _backoff = new(tiers.Parts);
     private readonly InheritedConfigsUpkeep _inherited = new(tiers.Parts);
+    private readonly long _startedMs = tiers.Parts.MonotonicMs();
     private ClusterImage? _written;
+    private long _writtenMs;
     private ObjectId? _toldStranger;
     private long _nextMs = long.MinValue;
     private long _nextLookMs = long.MinValue;
@@ -36,6 +40,9 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     public bool IsInHurry => IsAskedBy(_parts.Image().Tiers) && !_backoff.HasFailed;
 
     private Bucket Bucket => tiers.Bucket;
+
+    /// <summary>A cluster that runs writes a catalog so often, and its copies tell by that.</summary>
+    private long QuietMs => Math.Max(_parts.Options.QuietCatalogMs, _parts.Options.CatalogIntervalMs);
 
     public async Task RunOnceAsync()
     {
@@ -66,6 +73,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
             && !isAsked
             && image.Tiers.Stranger is null
             && _written is not null
+            && nowMs < _writtenMs + QuietMs
             && !CatalogFormat.HasChanged(_written, image)
             && !await HasMovedAsync(nowMs).ConfigureAwait(false)
         )
@@ -78,7 +86,8 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
             var written = await TryWriteAsync(sweeps).ConfigureAwait(false);
             _backoff.NoteSuccess();
             var stranger = _parts.Image().Tiers!.Stranger;
-            if (stranger is { } found && stranger != _toldStranger)
+            // A stranger that runs has a new catalog each minute.
+            if (stranger is { } found && _toldStranger is null)
             {
                 _parts.Events.Stranger(Bucket.Keys.Of(found));
             }
@@ -87,10 +96,15 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
             _nextMs =
                 _parts.MonotonicMs()
                 + (written is null && stranger is null ? options.RetryMs : options.CatalogIntervalMs);
+            if (written is not null)
+            {
+                (_writtenMs, tiers.HasFoundBucket) = (nowMs, true);
+            }
+
             if (written is not null && sweeps)
             {
                 (_hasFenced, _nextSweepMs) = (false, _parts.MonotonicMs() + options.SweepIntervalMs);
-                _sweep = new History(tiers, written).SweepAsync();
+                _sweep = Task.WhenAll(new History(tiers, written).SweepAsync(), new Census(tiers, written).RunAsync());
             }
         }
         catch (ObjectStoreException e)
@@ -139,13 +153,19 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     /// <returns>The image in the catalog; null unless that was announced.</returns>
     private async Task<ClusterImage?> TryWriteAsync(bool sweeps)
     {
-        var before = await ListAsync().ConfigureAwait(false);
+        var before = await tiers.ListLastCatalogsAsync().ConfigureAwait(false);
         if (before.Count == 0)
         {
             await RequireOwnBucketAsync().ConfigureAwait(false);
         }
 
         var unknown = UnknownAmong(before);
+        // An original that still runs writes two catalogs meanwhile.
+        if (unknown.IsEmpty && tiers.MayBeCopy && _parts.MonotonicMs() < _startedMs + (5 * QuietMs / 2))
+        {
+            return null;
+        }
+
         if (sweeps && !_hasFenced && unknown.IsEmpty)
         {
             _hasFenced = await TryCommitAsync(new FenceUploads(_parts.NewId())).ConfigureAwait(false);
@@ -168,7 +188,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
             .PutAsync(Bucket.Keys.Of(id), CatalogFormat.Encode(id, image, _parts.Options.CatalogSecret, savepoint))
             .ConfigureAwait(false);
         // Each of two clusters lists after its write, so at least one sees the other.
-        var listed = await ListAsync().ConfigureAwait(false);
+        var listed = await tiers.ListLastCatalogsAsync().ConfigureAwait(false);
         if (!listed.Contains(id))
         {
             throw new ObjectStoreException(
@@ -182,31 +202,15 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
         return _parts.Image().Tiers!.Catalog == id ? image : null;
     }
 
-    // A catalog in another bucket would draw this node's uploads there. But somebody may have deleted only the catalogs.
+    // A catalog in another bucket would draw this node's uploads there. But the right one may have lost its catalogs.
     private async Task RequireOwnBucketAsync()
     {
-        var written =
-            from topic in _parts.Image().TopicsWithTrash
-            from each in topic.Pointers.Index()
-            where each.Item is { HasRecords: true } and ({ HasInheritedManifest: false } or { Sources.IsEmpty: true })
-            select (Partition: new TopicIdPartition(topic.Id, each.Index), Link: each.Item.Manifest!);
-        if (!written.Any())
-        {
-            return;
-        }
-
-        try
-        {
-            var (partition, link) = written.MaxBy(each => each.Link.Id.Version);
-            await Bucket.FindAsync(partition, link).ConfigureAwait(false);
-        }
-        catch (ObjectStoreException e) when (e.Fault == ObjectFault.Missing)
+        if (await EmptyBucket.IsInDoubtAsync(tiers).ConfigureAwait(false))
         {
             throw new ObjectStoreException(
                 ObjectFault.Refused,
-                $"{Bucket.Keys.Root} has neither the cluster's last catalog nor its last upload. Check this node's "
-                    + $"tiering.url, or tiering.s3.bucket and its prefix. If the objects are lost, delete their records. {e.Message}",
-                e
+                $"{Bucket.Keys.Root} has none of the cluster's objects. Check the bucket and the prefix in this node's "
+                    + "settings. If they are right and the objects are lost, run: flymq-cli tiering adopt"
             );
         }
     }
@@ -216,20 +220,4 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
 
     private ImmutableArray<ObjectId> UnknownAmong(List<ObjectId> listed) =>
         [.. listed.Where(_parts.Image().Tiers!.IsStranger).TakeLast(MaxUnknown)];
-
-    /// <summary>The catalogs from the announced one's version on.</summary>
-    private async Task<List<ObjectId>> ListAsync()
-    {
-        List<ObjectId> catalogs = [];
-        var keys = Bucket.Keys;
-        var after = _parts.Image().Tiers!.Catalog is { } known ? $"{keys.Catalogs}{known.Version:D20}" : null;
-        ObjectPage page;
-        do
-        {
-            page = await Bucket.ListAsync(keys.Catalogs, after).ConfigureAwait(false);
-            catalogs.AddRange(page.Objects.Select(found => keys.CatalogOrNull(found.Key)).OfType<ObjectId>());
-            after = page.HasMore ? page.Objects[^1].Key : null;
-        } while (page.HasMore);
-        return catalogs;
-    }
 }

@@ -79,7 +79,7 @@ internal sealed class BucketCleaner(NodeTiers tiers)
         led.Log is { Config.Uploads: true, Partition.Log.Config.Compaction: { } config }
         && led.IsCurrent
         && !HoldUpkeep.StopsCompaction(led.Log, _parts)
-        && _parts.Image().Tiers is { Stranger: null }
+        && tiers.MayWrite
             ? config
             : null;
 
@@ -205,6 +205,7 @@ internal sealed class BucketCleaner(NodeTiers tiers)
             return;
         }
 
+        log.Trust.OnFailure(cause);
         var reason = cause is CorruptRecordException { Fault: RecordBatchFault.DecompressionLimitExceeded }
             ? $"A batch has more than {_parts.Cleaner().MaxOpenedBytes} bytes when it is decompressed. Raise storage.cleaner_buffer_bytes."
             : cause.Message;

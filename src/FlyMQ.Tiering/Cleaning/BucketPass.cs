@@ -72,6 +72,13 @@ internal sealed class BucketPass : IDisposable
 
         (_mappedBelow, _doneBelow) = (Offset.Max(_mappedBelow, pointer.Start), Offset.Max(_doneBelow, pointer.Start));
         _proposed = null;
+        // A repair has made ranges dirty again that this pass takes for clean.
+        if (Offset.Max(pointer.Start, pointer.CleanedBelow) < Offset.Max(_plan.DirtyFrom, Offset.Min(_doneBelow, UpTo)))
+        {
+            HasEnded = true;
+            return null;
+        }
+
         var manifest = pointer.HasRecords
             ? (await Bucket.GetManifestAsync(Partition.Id, pointer.Manifest!).ConfigureAwait(false)).From(pointer.Start)
             : Manifest.Empty;

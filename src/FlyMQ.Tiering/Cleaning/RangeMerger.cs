@@ -68,11 +68,12 @@ internal sealed class RangeMerger(ObjectWriter writer, TierParts parts, LogConfi
             _data.WrittenMemory,
             _joined.SelectMany(each => each.Aborted),
             parts.Options.BlockBytes,
-            retainedFromMs
+            retainedFromMs,
+            _joined[^1].Source.End
         );
         await writer.PutRangeAsync(range).ConfigureAwait(false);
         UploadedBytes += range.Data.Length;
-        return range.Entry with { End = _joined[^1].Source.End, RetainedFromMs = retainedFromMs };
+        return range.Entry with { RetainedFromMs = retainedFromMs };
     }
 
     private long PeriodOf(ManifestEntry range) =>

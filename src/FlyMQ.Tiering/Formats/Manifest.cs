@@ -31,6 +31,9 @@ internal sealed record ManifestEntry(
     /// <summary>What the tombstones and markers in its cleaned part wait for.</summary>
     public PendingRemovals Removals { get; init; } = PendingRemovals.None;
 
+    /// <summary>It stands for records that were lost with their manifest or page, and has no objects. Reading it fails.</summary>
+    public bool IsHole => !IsPage && Bytes == 0;
+
     public static ManifestEntry OfPage(ObjectId id, ImmutableArray<ManifestEntry> ranges, int pageBytes) =>
         new(
             IsPage: true,

@@ -18,6 +18,11 @@ internal readonly record struct Block(Offset End, int Position, int Bytes, long 
 /// <param name="Aborted">Every aborted transaction that overlaps the range.</param>
 internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<AbortedTransaction> Aborted)
 {
+    /// <summary>The range's end, if compaction has left no batch there. It lets a repair tell that from a lost range.</summary>
+    public Offset CleanedEnd { get; init; }
+
+    public Offset RangeEnd => Offset.Max(CleanedEnd, Blocks[^1].End);
+
     /// <summary>The place of the first block that reaches beyond an offset.</summary>
     public int PlaceOf(Offset offset) => Blocks.Count(block => block.End <= offset);
 
@@ -42,6 +47,10 @@ internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<A
             w.Int(aborted.LastOffset.Value);
             w.Int(aborted.LastStableOffset.Value);
         });
+        if (index.CleanedEnd > Offset.Zero)
+        {
+            writer.Int(index.CleanedEnd.Value);
+        }
     }
 
     public static RangeIndex Read(ref MetadataReader reader) =>
@@ -54,5 +63,8 @@ internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<A
                 static (ref MetadataReader r) =>
                     new AbortedTransaction(r.Int(), new(r.Int()), new(r.Int()), new(r.Int()))
             )
-        );
+        )
+        {
+            CleanedEnd = new(reader.Int()),
+        };
 }

@@ -8,16 +8,18 @@ namespace FlyMQ.Tiering.Formats;
 /// <summary>A new range: its entry in the manifest, and the bytes of its two objects.</summary>
 internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Data, ReadOnlyMemory<byte> Index)
 {
-    /// <summary>Describes batches. The range ends with the last one.</summary>
+    /// <summary>Describes batches.</summary>
     /// <param name="data">At least one batch.</param>
     /// <param name="nowMs">Stands for the time of records that have none.</param>
+    /// <param name="end">The range's end, if that lies beyond the last batch.</param>
     public static RangeObjects Of(
         ObjectId id,
         Offset from,
         ReadOnlyMemory<byte> data,
         IEnumerable<AbortedTransaction> aborted,
         int blockBytes,
-        long nowMs
+        long nowMs,
+        Offset end = default
     )
     {
         var blocks = ImmutableArray.CreateBuilder<Block>();
@@ -49,13 +51,23 @@ internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Da
         var index = ObjectFrame.Encode(
             ObjectKind.Index,
             id,
-            new RangeIndex(blocks.ToImmutable(), [.. aborted]),
+            new RangeIndex(blocks.ToImmutable(), [.. aborted]) { CleanedEnd = end > block.End ? end : Offset.Zero },
             RangeIndex.Write
         );
         var maxMs = blocks.Max(each => each.MaxTimestampMs);
         var retainedFromMs = hasUntimed ? Math.Max(maxMs, nowMs) : maxMs;
         return new RangeObjects(
-            new(IsPage: false, id, from, block.End, data.Length, index.Length, firstMs ?? -1, maxMs, retainedFromMs)
+            new(
+                IsPage: false,
+                id,
+                from,
+                Offset.Max(end, block.End),
+                data.Length,
+                index.Length,
+                firstMs ?? -1,
+                maxMs,
+                retainedFromMs
+            )
             {
                 Records = records,
             },

@@ -35,6 +35,15 @@ internal sealed record PartitionInventory(
 
                 return joined;
             })];
+
+    /// <param name="suspects">Those that have turned out whole are left out.</param>
+    public TierLoss ToLoss(TopicIdPartition partition, LossStage stage, IEnumerable<ObjectId> suspects) =>
+        Lost.IsEmpty
+            ? TierLoss.NoneOf(partition)
+            : new TierLoss(partition, stage, Lost[0].Start, Lost[^1].End, Lost.Sum(lost => lost.End - lost.Start))
+            {
+                Suspects = [.. suspects.Intersect(Lost.Select(lost => lost.Entry?.Id ?? default))],
+            };
 }
 
 /// <summary>

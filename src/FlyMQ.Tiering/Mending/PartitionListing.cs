@@ -6,7 +6,8 @@ using FlyMQ.Tiering.Formats;
 namespace FlyMQ.Tiering.Mending;
 
 /// <param name="Offset">The base of a range or a page, or the end of a manifest.</param>
-internal readonly record struct ListedObject(ObjectId Id, ObjectKind Kind, Offset Offset, long Bytes);
+/// <param name="IsOfSource">Only the source of a restore has it.</param>
+internal readonly record struct ListedObject(ObjectId Id, ObjectKind Kind, Offset Offset, long Bytes, bool IsOfSource);
 
 /// <summary>The objects that a partition's folder and the folders of its sources list.</summary>
 internal sealed class PartitionListing
@@ -39,7 +40,7 @@ internal sealed class PartitionListing
                 var page = await bucket.ListAsync(folder, after).ConfigureAwait(false);
                 foreach (var stored in page.Objects)
                 {
-                    listing.Add(keys, stored);
+                    listing.Add(keys, stored, isOfSource: folder != bucket.Keys.FolderOf(partition));
                     after = stored.Key;
                 }
 
@@ -51,7 +52,7 @@ internal sealed class PartitionListing
     }
 
     /// <summary>Leaves out a key that this release would not write.</summary>
-    public void Add(ObjectKeys keys, StoredObject stored)
+    public void Add(ObjectKeys keys, StoredObject stored, bool isOfSource = false)
     {
         var name = stored.Key.AsSpan(stored.Key.LastIndexOf('/') + 1);
         if (
@@ -61,7 +62,7 @@ internal sealed class PartitionListing
             && Enum.TryParse<ObjectKind>(name[(name.LastIndexOf('.') + 1)..], ignoreCase: true, out var kind)
         )
         {
-            _objects[(id, kind)] = new ListedObject(id, kind, new Offset(offset), stored.Bytes);
+            _objects[(id, kind)] = new ListedObject(id, kind, new Offset(offset), stored.Bytes, isOfSource);
         }
     }
 

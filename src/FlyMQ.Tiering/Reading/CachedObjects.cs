@@ -101,6 +101,7 @@ internal sealed class CachedObjects(Partition partition, NodeTiers tiers, bool i
     {
         if (failure is not null && !tiers.Parts.Stopping.IsCancellationRequested)
         {
+            (partition.Remote as TieredLog)?.Trust.OnFailure(failure);
             tiers.Parts.Events.Failed(TierWork.Download, failure, partition);
         }
 

@@ -37,7 +37,7 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
     private Bucket Bucket => field ??= tiers.BucketFor(TierWork.Copy);
 
     // A stranger's sweep would delete the copies.
-    private bool MayCopy => isController() && _parts.Image().Tiers is { Catalog: not null, Stranger: null };
+    private bool MayCopy => isController() && tiers.MayWrite;
 
     /// <summary>
     /// Copies the manifests and pages of new restores, and leaves the records to a worker. A source that still runs replaces

@@ -157,6 +157,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
         catch (IOException e)
         {
             _uploads.NoteFailure();
+            log.Trust.OnFailure(e);
             // The log of a partition that is no longer led here may have been cut or deleted.
             if (e is ObjectStoreException || Partition.Leader is not null)
             {

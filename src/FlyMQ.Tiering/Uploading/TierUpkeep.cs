@@ -8,6 +8,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Cleaning;
 using FlyMQ.Tiering.Holding;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Uploading;
 
@@ -25,6 +26,8 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     private readonly UploadSlots _slots = new(RangesInMemory, tiers.Parts.Options.RangeBytes);
     private readonly BucketCleaner _cleaner = new(tiers);
     private readonly HoldUpkeep _holds = new(tiers);
+    private readonly FileRelease _release = new(tiers);
+    private readonly Mender _mender = new(tiers);
     private readonly ConcurrentQueue<LedTier> _due = new();
     private readonly ConcurrentQueue<LedTier> _asked = new();
     private readonly List<Task> _uploaders = [];
@@ -43,7 +46,8 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         _slots.Trim();
         var image = _parts.Image();
         Dictionary<TieredLog, LedTier> led = [];
-        foreach (var log in tiers.Logs())
+        var logs = tiers.Logs();
+        foreach (var log in logs)
         {
             // The log may still have a pointer that the image has given up.
             if (
@@ -72,6 +76,8 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         }
 
         _led = led;
+        _release.RunOnce(logs);
+        _mender.RunOnce(logs);
         if (image.Tiers?.Stranger is null)
         {
             await CommitAsync().ConfigureAwait(false);
@@ -89,7 +95,7 @@ internal sealed class TierUpkeep(NodeTiers tiers)
 
         // The cleaner first, or a partition with a backlog would never be compacted.
         _cleaner.RunOnce(led);
-        BeginUploads(mayUpload: _parts.Image().Tiers is { Catalog: not null, Stranger: null });
+        BeginUploads(mayUpload: tiers.MayWrite);
         await ReportBackupsAsync().ConfigureAwait(false);
         await KeepSoleCopiesAsync().ConfigureAwait(false);
         foreach (var partition in led.Keys.Select(log => log.Partition))
@@ -103,7 +109,14 @@ internal sealed class TierUpkeep(NodeTiers tiers)
     }
 
     /// <summary>Waits for the work that goes on between rounds. Called once <see cref="TierParts.Stopping"/> is cancelled.</summary>
-    public Task EndAsync() => Task.WhenAll([.. _uploaders, .. _restarts.Values, _cleaner.EndAsync()]);
+    public Task EndAsync() =>
+        Task.WhenAll([
+            .. _uploaders,
+            .. _restarts.Values,
+            _cleaner.EndAsync(),
+            _release.EndAsync(),
+            _mender.EndAsync(),
+        ]);
 
     // Throws what that work has not expected.
     private void CollectEnded()

@@ -79,7 +79,7 @@ internal sealed class Upload(
         catch (ObjectStoreException e)
             when (start == pointer.End && e.Fault is ObjectFault.Missing or ObjectFault.Damaged)
         {
-            // DeleteRecords up to the tiered end is the way out of a lost manifest.
+            // All of its records are deleted, so no repair brings it back.
             return Manifest.Empty;
         }
     }

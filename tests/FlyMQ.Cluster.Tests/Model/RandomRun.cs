@@ -74,6 +74,9 @@ internal sealed class RandomRun
     /// <summary>The cluster is lost after its faults, and another restores its tiered topic.</summary>
     public bool Restores { get; init; }
 
+    /// <summary>The bucket of a tiered topic loses objects, and copies of the cluster start beside it.</summary>
+    public bool LosesObjects { get; init; }
+
     // An unverified replica may be the harmed one.
     private bool IsHarmed =>
         _cluster.Nodes.Any(node => node.IsHarmed) || _cluster.Quorum.Topic!.Partitions.Any(p => !p.Unverified.IsEmpty);
@@ -108,6 +111,8 @@ internal sealed class RandomRun
         var isCompacted = _cluster.Settings.Compaction is not null;
         var tiered = _cluster.Tiers is null ? null : new TieredRun(_cluster);
         tiered?.Begin(Repeat);
+        var losing = LosesObjects ? new LosingRun(_cluster) : null;
+        losing?.Begin(Repeat);
         Repeat(
             isCompacted || tiered is not null ? World.Any(3000, 100_000, 100_000) : World.Any(500, 1500, 100_000),
             () => AtAnyNode(Delete)
@@ -138,6 +143,7 @@ internal sealed class RandomRun
         _cluster.Recover();
         if (tiered is not null)
         {
+            losing?.Finish();
             tiered.Finish();
             _cluster.Recover();
             tiered.Delete();

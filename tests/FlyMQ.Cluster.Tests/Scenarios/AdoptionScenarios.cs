@@ -122,6 +122,27 @@ public sealed class AdoptionScenarios : Scenario
     }
 
     [Fact]
+    public void A_marked_backup_adopts_its_own_catalog_when_the_bucket_has_no_later_one()
+    {
+        BeginTiered();
+        Array.ForEach(Cluster.Nodes, node => node.Kill());
+        World.Run(Quorum.ProposalTimeoutMs);
+        Quorum.HasGoneBack = true;
+        Quorum.Commit(new DisownBucket(World.NewId()));
+        var calls = Tiers.Bucket.Calls.Count;
+        StartAsStranger();
+        World.Run(3000);
+        Assert.DoesNotContain(Tiers.Bucket.Calls.Skip(calls), call => call.Verb is "PUT" or "DELETE");
+
+        var plan = Plan();
+
+        Assert.Equal((0, 0), (plan.Losses.Count, plan.Partitions.Count));
+        Adopt(plan);
+        GoOn();
+        Finish(_writes);
+    }
+
+    [Fact]
     public void No_record_is_acknowledged_between_the_last_comparison_and_the_reset()
     {
         BeginTiered();
@@ -339,7 +360,14 @@ public sealed class AdoptionScenarios : Scenario
 
     private void StartAll()
     {
-        Array.ForEach(Cluster.Nodes, node => node.Start());
+        // The order of the registrations decides the leader epoch.
+        foreach (var node in Cluster.Nodes)
+        {
+            var former = Quorum.Image.Brokers[node.Id].Epoch;
+            node.Start();
+            Until(() => Quorum.Image.Brokers[node.Id].Epoch > former);
+        }
+
         Until(() => Cluster.Processes.TrueForAll(process => process.Serves) && State.HasLeader);
         Until(() => Leader.Process.Local.Open[0]?.View.IsLeader == true);
         World.Run(500);

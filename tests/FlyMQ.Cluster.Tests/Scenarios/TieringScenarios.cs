@@ -395,6 +395,7 @@ public sealed class TieringScenarios : Scenario
         Until(() => Bucket.Objects.Keys.Count(key => key.EndsWith(".manifest", StringComparison.Ordinal)) == 1);
         Bucket.Objects.Remove(Bucket.Objects.Keys.Single(key => key.EndsWith(".manifest", StringComparison.Ordinal)));
         Bucket.Objects[$"{Tiers.Keys.Topics}notes.txt"] = [1];
+        Bucket.Refuses = (_, verb, key) => verb == "PUT" && Tiers.Keys.OwnerOrNull(key) is not null;
         string[] before =
         [
             .. Bucket.Objects.Keys.Where(key => key.StartsWith(Tiers.Keys.Topics, StringComparison.Ordinal)),

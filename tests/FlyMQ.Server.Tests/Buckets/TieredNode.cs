@@ -74,7 +74,7 @@ internal sealed class TieredNode : IAsyncDisposable
         };
     }
 
-    public BrokerOptions Options { get; private set; }
+    public BrokerOptions Options { get; set; }
 
     public Api Api { get; private set; } = null!;
 
@@ -87,6 +87,8 @@ internal sealed class TieredNode : IAsyncDisposable
     public int? AdminPort => _broker!.AdminPort;
 
     public NodeTiers Tiers => ((BrokerHost)_broker!).Kafka.Tiering!.Tiers;
+
+    public int IncompleteTiers => ((BrokerHost)_broker!).Look().IncompleteTiers;
 
     public ClusterImage Image => Tiers.Parts.Image();
 

@@ -58,6 +58,7 @@ public sealed class HealthRulesTests
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
         new("a mirror fails", Well with { Serving = Serving with { IsMirrorFailing = true } }, null, null, "degraded"),
         new("the bucket fails", Well with { Serving = Serving with { HasTieringFailed = true } }, null, null, "degraded"),
+        new("the bucket lacks records", Well with { Serving = Serving with { IncompleteTiers = 2 } }, null, null, "degraded"),
         new("tiering has stopped", Well with { Serving = Serving with { TieringStoppage = "It has no bucket." } }, null, null, "degraded"),
         new("the offsets of groups nearly fill their memory", Well with { Serving = Serving with { NearlyFullGroupMemory = "offsets.memory_bytes" } }, null, null, "degraded"),
         new("a queue reads no new jobs", Well with { Serving = Serving with { StuckQueues = 1 } }, null, null, "degraded"),

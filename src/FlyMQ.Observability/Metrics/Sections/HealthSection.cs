@@ -14,7 +14,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
     private static readonly string[] OfClusters = ["cut_off", "catching_up", "demoted", "replicas_behind", "nodes_away"];
 
     // Most brokers have no bucket, so these have a series only while they hold.
-    private static readonly string[] OfTiering = ["tiering_stopped", "tiering_failing", "mirror_failing", "retention_held"];
+    private static readonly string[] OfTiering = ["tiering_stopped", "tiering_incomplete", "tiering_failing", "mirror_failing", "retention_held"];
 
     /// <summary>Every reason that a check may have.</summary>
     internal static readonly (string Check, Func<HealthChecks, HealthCheck> Of, string[] Reasons)[] Checks =

@@ -1,3 +1,4 @@
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Observability.Metrics.Sections;
@@ -45,6 +46,11 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
         MetricType.Counter,
         "Failures in which an object of the bucket was missing or damaged"
     );
+    private static readonly MetricFamily LostOffsets = new(
+        "flymq_tiering_lost_offsets",
+        MetricType.Gauge,
+        "Offsets of the whole cluster whose objects the bucket lacks"
+    );
     private static readonly MetricFamily CatalogAge = new(
         "flymq_tiering_catalog_age_seconds",
         MetricType.Gauge,
@@ -62,7 +68,19 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
     );
 
     public IReadOnlyList<MetricFamily> Families =>
-        [RemoteBytes, LagBytes, LagSeconds, Restoring, Failures, CacheBytes, BadObjects, CatalogAge, Stranger, MaxLag];
+        [
+            RemoteBytes,
+            LagBytes,
+            LagSeconds,
+            Restoring,
+            Failures,
+            CacheBytes,
+            BadObjects,
+            LostOffsets,
+            CatalogAge,
+            Stranger,
+            MaxLag,
+        ];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -90,6 +108,7 @@ internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSec
 
         page.One(CacheBytes, tiers.Cache.Bytes);
         page.One(BadObjects, tiers.Parts.Events.BadObjects);
+        page.One(LostOffsets, TierLoss.In(tiers.Parts.Image()).Sum(loss => loss.Offsets));
         var known = tiers.Parts.Image().Tiers;
         if (known is { CatalogAtMs: > 0 })
         {

@@ -24,7 +24,7 @@ internal sealed class BucketTables(World world)
 {
     private readonly Dictionary<Ledger, (TierPointer Pointer, List<StoredRange> Ranges)> _before = [];
 
-    public void Check(Ledger ledger, TierPointer pointer, List<StoredRange> ranges)
+    public void Check(Ledger ledger, TierPointer pointer, List<StoredRange> ranges, bool hasLostObjects)
     {
         var history = ledger.Keys!;
         Dictionary<byte, KeyedRecord> table = [];
@@ -59,8 +59,13 @@ internal sealed class BucketTables(World world)
             }
         }
 
+        // A mended manifest has the numbers of records from the indexes, which only know an upper bound.
         Assert.All(ranges, range =>
-            Assert.Equal(range.Batches().Sum(batch => batch.Records.Count), range.Entry.Records)
+            Assert.InRange(
+                range.Batches().Sum(batch => batch.Records.Count),
+                hasLostObjects ? 0 : range.Entry.Records,
+                range.Entry.Records
+            )
         );
         if (
             _before.TryGetValue(ledger, out var before)

@@ -17,6 +17,9 @@ internal sealed class SimulatedBucket(World world)
     /// <summary>When each key was written, in the world's time.</summary>
     public Dictionary<string, long> WrittenAtMs { get; } = [];
 
+    /// <summary>The bytes of the objects that the bucket has lost. Only the checks see them.</summary>
+    public Dictionary<string, byte[]> Lost { get; } = [];
+
     /// <summary>The share of calls that fail. Half of them take effect all the same.</summary>
     public double FailedShare { get; set; }
 
@@ -36,6 +39,14 @@ internal sealed class SimulatedBucket(World world)
     public List<(int Node, string Verb, string Key)> Calls { get; } = [];
 
     public IObjectStore ClientOf(Actor process) => new Client(this, process);
+
+    public void Lose(string key)
+    {
+        if (Objects.Remove(key, out var bytes))
+        {
+            Lost[key] = bytes;
+        }
+    }
 
     public void Mend() => (FailedShare, SlowShare, Refuses, Holds) = (0, 0, null, null);
 

@@ -82,7 +82,9 @@ internal sealed class TierChecks
                 );
         }
 
-        if (command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash or ForgetSources))
+        if (
+            !ChecksObjects || command is not (CommitTier or AlterConfigs or DeleteTopics or EmptyTrash or ForgetSources)
+        )
         {
             return;
         }
@@ -103,7 +105,7 @@ internal sealed class TierChecks
 
             if (Tables is not null && change.Manifest is not null && item.Error == ErrorCode.None)
             {
-                Tables.Check(ledger, PointerOf(ledger)!, RangesOf(ledger));
+                Tables.Check(ledger, PointerOf(ledger)!, RangesOf(ledger), hasLostObjects: Bucket.Lost.Count > 0);
             }
 
             _cluster.World.Count(
@@ -120,7 +122,7 @@ internal sealed class TierChecks
     public void CheckCataloged(Ledger ledger, Offset localStart)
     {
         var saved = _catalog?.Image.TopicOrNull(_cluster.OwnTopicId)?.PointerOrNull(ledger.Partition)?.End;
-        if (!(localStart <= saved))
+        if (ChecksObjects && !(localStart <= saved))
         {
             ledger.Fail($"Unsaved: a replica starts at {localStart}, and the newest catalog ends at [{saved}].");
         }
@@ -131,6 +133,10 @@ internal sealed class TierChecks
         Walk(ledger, PointerOf(ledger)!, "a pointer")
             .Where(key => key.EndsWith(".data", StringComparison.Ordinal))
             .Sum(key => (long)Bucket.Objects[key].Length);
+
+    /// <summary>The objects that the quorum's pointer needs for its records. The manifest is the first.</summary>
+    public List<string> KeysOf(Ledger ledger) =>
+        PointerOf(ledger) is { HasRecords: true } pointer ? Walk(ledger, pointer, "a pointer") : [];
 
     /// <summary>The ranges that the quorum's pointer needs.</summary>
     public List<StoredRange> RangesOf(Ledger ledger)
@@ -192,6 +198,13 @@ internal sealed class TierChecks
             var ranges = entry.IsPage ? Read(entry.Base, entry.Id, ObjectKind.Page, ManifestEntry.ReadAll) : [entry];
             foreach (var range in ranges.Where(range => range.End > pointer.Start))
             {
+                // A follower fills it, or the leader once its high watermark is known.
+                if (range.IsHole && Bucket.Lost.Count > 0)
+                {
+                    next = range.End;
+                    continue;
+                }
+
                 if (next == pointer.Start ? range.Base > next : range.Base != next)
                 {
                     ledger.Fail($"Lost: {who} has a range from {range.Base} for offset {next}.");
@@ -222,7 +235,8 @@ internal sealed class TierChecks
                 pointer.Sources.IsEmpty || Bucket.Objects.ContainsKey(needed[^1])
                     ? needed[^1]
                     : Heritage.Keys.Of(SimulatedCluster.IdOf(ledger.Partition), offset, id, kind);
-            Assert.True(Bucket.Objects.TryGetValue(key, out var bytes), $"Missing: {who} needs {needed[^1]}.");
+            var bytes = Bucket.Lost.GetValueOrDefault(key) ?? Bucket.Objects.GetValueOrDefault(key);
+            Assert.True(bytes is not null, $"Missing: {who} needs {needed[^1]}.");
             return bytes;
         }
 

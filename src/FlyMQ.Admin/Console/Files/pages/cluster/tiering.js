@@ -18,7 +18,10 @@ import { reload } from '../../lib/router.js';
  * @property {string|null} catalog_time
  * @property {string|null} stranger
  * @property {Array<{node: number, message: string}>} problems
+ * @property {Loss[]|null} losses
  */
+
+/** @typedef {{topic: string, partition: number, first_offset: number, last_offset: number, offsets: number, state: string}} Loss */
 
 /** @typedef {{name: string, bytes: number|null, remote_bytes: number, upload_lag_bytes: number|null, upload_lag_seconds: number|null}} TieredTopic */
 
@@ -38,15 +41,16 @@ export async function tieringTab(page) {
     return card(null, empty('box-archive', 'No bucket', text));
   }
 
-  const [stats, problems] = [slot('.stats'), h('div')];
+  const [stats, problems, lost] = [slot('.stats'), h('div'), h('div')];
   live(page, async (signal) => {
     /** @type {Tiering} */
     const tiering = await get('tiering', null, signal);
     update(stats, figures(tiering));
     update(problems, tiering.problems.length > 0 && h('div.padded', advice(tiering)));
+    update(lost, tiering.losses?.length ? lossesOf(tiering.losses) : null);
   });
   const backup = mayOnCluster('Alter') && h('div.padded', button('Back up now', backUp, { symbol: 'box-archive' }));
-  return [card(null, [stats, problems, backup]), card('Tiered topics', topics(page)), card('Trash', trash(page))];
+  return [card(null, [stats, problems, lost, backup]), card('Tiered topics', topics(page)), card('Trash', trash(page))];
 }
 
 async function backUp() {
@@ -59,10 +63,14 @@ async function backUp() {
 }
 
 /** @param {Tiering} tiering */
-const figures = ({ problems, stranger, catalog_time, trash_hours }) => [
+const figures = ({ problems, stranger, losses, catalog_time, trash_hours }) => [
   stat(
     'Bucket',
-    stranger ? status('bad', 'Stopped') : problems.length ? status('warn', 'Failing') : status('good', 'No failures'),
+    stranger || losses?.length
+      ? status('bad', stranger ? 'Stopped' : 'Incomplete')
+      : problems.length
+        ? status('warn', 'Failing')
+        : status('good', 'No failures'),
     'in the last two minutes',
   ),
   stat('Newest catalog', dateTime(catalog_time), 'the copy of the metadata in the bucket'),
@@ -73,6 +81,21 @@ const figures = ({ problems, stranger, catalog_time, trash_hours }) => [
 const advice = ({ problems, stranger }) => [
   problems.map(({ node, message }) => h('p', `Node ${node}: ${message}`)),
   stranger && command('flymq-cli tiering adopt --dry-run'),
+];
+
+/** @type {Array<{title: string, kind?: 'number'|'grow', isOptional?: boolean, cell: (loss: Loss) => unknown}>} */
+const LOSS_COLUMNS = [
+  { title: 'The bucket lacks', kind: 'grow', cell: (l) => `${l.topic}-${l.partition}` },
+  { title: 'First offset', kind: 'number', isOptional: true, cell: (l) => count(l.first_offset) },
+  { title: 'Last offset', kind: 'number', isOptional: true, cell: (l) => count(l.last_offset) },
+  { title: 'Offsets', kind: 'number', cell: (l) => count(l.offsets) },
+  { title: 'State', cell: (l) => status(l.state === 'lost' ? 'bad' : 'warn', l.state.replace('_', ' ')) },
+];
+
+/** @param {Loss[]} losses */
+const lossesOf = (losses) => [
+  table(LOSS_COLUMNS, losses),
+  losses.some((l) => l.state === 'lost') && h('div.padded', command('flymq-cli tiering give-up TOPIC --dry-run')),
 ];
 
 /** @type {Array<{title: string, kind: 'number'|'grow', isOptional?: boolean, cell: (topic: TieredTopic) => unknown}>} */

@@ -1,0 +1,31 @@
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Encoding;
+
+namespace FlyMQ.Metadata.Tiers;
+
+/// <summary>
+/// The cluster is a copy, and its original may still run. So every catalog in the bucket is a stranger's until an
+/// adoption. It needs <see cref="MetadataVersions.Backups"/>.
+/// </summary>
+internal sealed record DisownBucket(Guid Id) : MetadataCommand(Id)
+{
+    internal override CommandType Type => CommandType.DisownBucket;
+
+    internal override bool IsVital => true;
+
+    internal static void Disown(ImageEdit edit)
+    {
+        if (edit.Image.Tiers is { } tiers && MetadataVersions.Of(edit.Image) >= MetadataVersions.Backups)
+        {
+            edit.SetTiers(tiers with { Catalog = null, Reserved = [], Stranger = tiers.Stranger ?? tiers.Catalog });
+        }
+    }
+
+    internal override void Write(MetadataWriter writer) { }
+
+    internal override CommandResult Apply(ImageEdit edit)
+    {
+        Disown(edit);
+        return CommandResult.Ok;
+    }
+}
