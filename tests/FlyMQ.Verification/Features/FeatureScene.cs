@@ -15,11 +15,12 @@ internal sealed record FeatureScene(Load Load, ClusterChaos Chaos)
         string.Join(',', ClusterUnderTest.Ids.Select(id => $"{Cluster[id].Host}:{Cluster[id].Port}"));
 
     /// <summary>Runs <c>flymq-cli</c> beside the first node, and ends the run if that fails.</summary>
-    public async Task RunCliAsync(params string[] arguments)
+    /// <returns>Its output.</returns>
+    public async Task<string> RunCliAsync(params string[] arguments)
     {
         string[] line =
         [
-            .. Cluster.Network!.Enter(1),
+            .. Cluster.Network?.Enter(1) ?? [],
             Cli,
             $"--url=http://127.0.0.1:{Cluster[1].AdminPort}",
             $"--password={Cluster.AdminPassword}",
@@ -30,6 +31,7 @@ internal sealed record FeatureScene(Load Load, ClusterChaos Chaos)
         await Chaos.UntilAsync(wanted, () => command.Ended.IsCompleted ? null : "that it runs");
         var (code, output, error) = await command.Ended;
         Chaos.Require(code == 0, wanted, $"{code}: {output}{error}");
+        return output;
     }
 
     /// <summary>A group that checks each record of <paramref name="topic"/>, and notes its number.</summary>

@@ -260,6 +260,16 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
         }
     }
 
+    /// <summary>Records may go up to an offset. A later call may lower that, once the end of a purge is known.</summary>
+    public void ExpectPurge(long upTo)
+    {
+        lock (_gate)
+        {
+            // The deleter may have chosen any offset that was read.
+            _deletedTo = Math.Max(upTo, _next);
+        }
+    }
+
     public void Deleted(long offset, long lowWatermark)
     {
         lock (_gate)
