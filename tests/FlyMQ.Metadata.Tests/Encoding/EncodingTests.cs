@@ -63,8 +63,8 @@ public sealed class EncodingTests
         new CommitTier(A, [new(new(B, 1), new(2), 3, new(4)) { Bytes = 5, Manifest = new(new(6, A), 7, new(8), new(9)) }, new(new(B, 2), new(2), 3, new(4))]),
         new ReserveCatalog(A, new(6, B), [new(7, A)]),
         new AnnounceCatalog(A, new(6, B), [new(7, A)]) { AtMs = 8 },
-        new FenceUploads(A),
         new ExpireCatalogs(A, 6, 5),
+        new FenceUploads(A),
         new RestoreTopic(A, new NewTopic(B, "new", IsInternal: false, [[1]], Some.Configs()), new("old/", A))
         {
             Foreign = new TopicImage(A, "orders", IsInternal: false, [], Some.Configs()) { Pointers = [new(1, 2) { Sources = [new("", B)] }] }, ForeignVersion = 300,

@@ -57,6 +57,7 @@ public sealed class HealthRulesTests
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
         new("a mirror fails", Well with { Serving = Serving with { IsMirrorFailing = true } }, null, null, "degraded"),
+        new("retention waits for an operator", Well with { Serving = Serving with { RetentionHold = "3 records would go." } }, null, null, "degraded"),
         new("the bucket fails", Well with { Serving = Serving with { HasTieringFailed = true } }, null, null, "degraded"),
         new("the bucket lacks records", Well with { Serving = Serving with { IncompleteTiers = 2 } }, null, null, "degraded"),
         new("tiering has stopped", Well with { Serving = Serving with { TieringStoppage = "It has no bucket." } }, null, null, "degraded"),
