@@ -45,7 +45,7 @@ internal sealed class MistakenPurge(FeatureScene scene, TopicModel topic)
         var starts = await StartsAsync();
         await PurgeAsync();
         // The sweep has to spare the purged objects.
-        await UntilAsync("catalogs after the purge", HasCatalogAfter(DateTimeOffset.UtcNow + (4 * Margin)));
+        await UntilAsync("catalogs after the purge", HasCatalogAfter(DateTimeOffset.UtcNow + (6 * Margin)));
         scene.Cluster.Note($"restore of {topic.Name} at {at:O}");
         var time = at.UtcDateTime.ToString("s", CultureInfo.InvariantCulture);
         var restored = JsonNode.Parse(

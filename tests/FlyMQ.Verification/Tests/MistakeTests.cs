@@ -28,7 +28,7 @@ public sealed class MistakeTests
             Settings = new(store.Settings)
             {
                 ["tiering.catalog_interval_ms"] = "500",
-                ["tiering.sweep_interval_ms"] = "5000",
+                ["tiering.sweep_interval_ms"] = "10000",
             },
             Steps = async (load, chaos) =>
             {
