@@ -250,7 +250,7 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
     {
         lock (_gate)
         {
-            if (IsOver || HasFindings || _next == _start || (_history.Bytes < MaxBytes / 2 && random.Next(20) != 0))
+            if (IsOver || HasFindings || _deletedTo == long.MaxValue || _next == _start || (_history.Bytes < MaxBytes / 2 && random.Next(20) != 0))
             {
                 return null;
             }
