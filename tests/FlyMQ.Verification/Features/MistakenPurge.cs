@@ -112,13 +112,16 @@ internal sealed class MistakenPurge(FeatureScene scene, TopicModel topic)
         scene.Cluster.Note($"purge of {topic.Name}");
         foreach (var partition in topic.Partitions)
         {
-            partition.ExpectPurge(upTo: long.MaxValue);
-        }
-
-        await scene.RunCliAsync("topics", "purge", topic.Name, "--yes");
-        foreach (var (partition, start) in topic.Partitions.Zip(await StartsAsync()))
-        {
-            partition.ExpectPurge(start);
+            await scene.RunCliAsync(
+                "topics",
+                "purge",
+                topic.Name,
+                "-p",
+                $"{partition.Index}",
+                "--before",
+                $"{partition.ChoosePurge()}",
+                "--yes"
+            );
         }
     }
 

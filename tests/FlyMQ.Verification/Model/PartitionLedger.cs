@@ -250,7 +250,7 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
     {
         lock (_gate)
         {
-            if (IsOver || HasFindings || _deletedTo == long.MaxValue || _next == _start || (_history.Bytes < MaxBytes / 2 && random.Next(20) != 0))
+            if (IsOver || HasFindings || _next == _start || (_history.Bytes < MaxBytes / 2 && random.Next(20) != 0))
             {
                 return null;
             }
@@ -260,13 +260,12 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
         }
     }
 
-    /// <summary>Records may go up to an offset. A later call may lower that, once the end of a purge is known.</summary>
-    public void ExpectPurge(long upTo)
+    /// <summary>Lets all records go that were read. The ledger would miss the others.</summary>
+    public long ChoosePurge()
     {
         lock (_gate)
         {
-            // The deleter may have chosen any offset that was read.
-            _deletedTo = Math.Max(upTo, _next);
+            return _deletedTo = Math.Max(_deletedTo, _next);
         }
     }
 
