@@ -109,8 +109,9 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
     /// <returns>The offset after the last of them.</returns>
     public Offset Show(int node, ReadOnlyMemory<byte> batches, Offset from)
     {
-        foreach (var bytes in new RecordBatchReader(batches))
+        foreach (var shown in new RecordBatchReader(batches))
         {
+            var bytes = WithErasedRecords(shown);
             RecordBatchHeader.TryRead(bytes.Span, out var header);
             if (Copies is not null && CopiedHistory.Owns(header))
             {
@@ -206,6 +207,29 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
     public void GiveUpFrom(Offset offset) => _records.RemoveRange((int)offset.Value, (int)(End - offset));
 
     public void Fail(string finding) => Assert.Fail($"{finding} (Partition {partition}, {world.NowMs} ms.)");
+
+    // A replica takes the records below its start out of the batch that it starts in.
+    private ReadOnlyMemory<byte> WithErasedRecords(ReadOnlyMemory<byte> shown)
+    {
+        RecordBatchHeader.TryRead(shown.Span, out var header);
+        if (Keys is not null || header.BaseOffset >= Offset.Min(End, MayStartAt))
+        {
+            return shown;
+        }
+
+        var entered = BatchAt(header.BaseOffset).Bytes.ToArray();
+        RecordBatchHeader.TryRead(entered, out var whole);
+        var erased = whole.RecordCount - header.RecordCount;
+        if (erased <= 0 || erased > MayStartAt - header.BaseOffset || whole.LastOffsetDelta != header.LastOffsetDelta)
+        {
+            return shown;
+        }
+
+        using var all = OpenedBatch.Open(entered, whole, int.MaxValue);
+        using var left = OpenedBatch.Open(shown, header, int.MaxValue);
+        RecordBatchHeader.Stamp(entered, header.BaseOffset, header.LeaderEpoch);
+        return all.RecordBytes.Span.EndsWith(left.RecordBytes.Span) ? entered : shown;
+    }
 
     // The offsets of a gap have the batch after it.
     private Offset ShowCopied(int node, ReadOnlyMemory<byte> bytes, in RecordBatchHeader header, Offset from)

@@ -104,7 +104,11 @@ internal static class ReplicaComparison
         Dictionary<long, byte[]> batches = [];
         for (var reader = new RecordBatchReader(log); reader.MoveNext(); )
         {
-            batches.Add(reader.Header.BaseOffset.Value, reader.Current.ToArray());
+            // A stop leaves only the headers of the batches below a log's start.
+            if (reader.Header.RecordCount > 0)
+            {
+                batches.Add(reader.Header.BaseOffset.Value, reader.Current.ToArray());
+            }
         }
 
         return batches;
