@@ -31,9 +31,11 @@ public sealed class TieringTests : IAsyncDisposable
         await RunAsync("topics create plain");
         await RunAsync($"topics create orders --partitions 1 {Tiered}");
         await TierAsync("orders", "a\nb\n", end: 2);
+        // An upload that a sweep's fence has ended leaves its objects for a day.
         var bytes = _store
             .Objects.Where(each => each.Key.EndsWith(".data", StringComparison.Ordinal))
-            .Sum(each => each.Value.Length);
+            .GroupBy(each => Path.GetFileName(each.Key).Split('-')[0])
+            .Sum(ofOffset => ofOffset.Max(each => each.Value.Length));
 
         var status = await RunAsync("tiering status --output csv");
         Assert.Equal("topic,partitions,local,remote,upload_lag,waiting", status.Lines[0]);
