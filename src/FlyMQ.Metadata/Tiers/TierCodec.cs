@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tiers;
 
@@ -168,7 +169,9 @@ internal static class TierCodec
             GivenUp = reader.List(static (ref MetadataReader r) => new GivenUpTopic(r.Uuid(), r.Int())),
             Inherited = ReadInheritedOrNull(ref reader),
             BackupAt = reader.Int(),
-            Losses = (reader.AtEnd ? [] : reader.List(TierLoss.Read)).ToImmutableDictionary(loss => loss.Id),
+            Losses = reader.AtEnd
+                ? ImmutableDictionary<TopicIdPartition, TierLoss>.Empty
+                : reader.List(TierLoss.Read).ToImmutableDictionary(loss => loss.Id),
         };
 
     private static ImmutableSortedDictionary<string, string>? ReadInheritedOrNull(ref MetadataReader reader) =>

@@ -53,7 +53,7 @@ internal sealed class FileRelease(NodeTiers tiers)
 
                 foreach (var piece in some.Chunk(LooksAtOnce))
                 {
-                    var losses = Array.ConvertAll(piece, log => log.Trust.Loss);
+                    var losses = Array.ConvertAll(piece, log => log.Trust.BeginLook());
                     var saved = await Task.WhenAll(piece.Zip(losses, FindSavedBelowAsync)).ConfigureAwait(false);
                     foreach (var (log, below, known) in piece.Zip(saved, losses))
                     {

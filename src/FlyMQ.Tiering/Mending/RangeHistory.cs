@@ -24,6 +24,30 @@ internal sealed class RangeHistory(TierParts parts, Bucket bucket, TopicIdPartit
         return await bucket.GetBlocksAsync(partition, range, index.Blocks).ConfigureAwait(false);
     }
 
+    /// <summary>The epochs of all batches that it has seen, and those of a manifest. One that had holes lacks some.</summary>
+    public ImmutableArray<EpochStart> EpochsWith(ImmutableArray<EpochStart> known)
+    {
+        foreach (var (epoch, start) in known)
+        {
+            Note(epoch, start);
+        }
+
+        return [.. _epochs.Select(each => new EpochStart(new(each.Key), each.Value))];
+    }
+
+    public (LeaderEpoch First, LeaderEpoch Last) NoteEpochs(ReadOnlyMemory<byte> batches)
+    {
+        var (first, last) = ((LeaderEpoch?)null, LeaderEpoch.None);
+        for (var reader = new RecordBatchReader(batches); reader.MoveNext(); )
+        {
+            last = reader.Header.LeaderEpoch;
+            first ??= last;
+            Note(last, reader.Header.BaseOffset);
+        }
+
+        return (first ?? LeaderEpoch.None, last);
+    }
+
     /// <param name="ranges">Those that can be read.</param>
     /// <param name="last">The manifest's last offset, with its epoch.</param>
     public async Task<ImmutableArray<EpochStart>> EpochsAsync(List<ManifestEntry> ranges, EpochStart last)
@@ -35,7 +59,7 @@ internal sealed class RangeHistory(TierParts parts, Bucket bucket, TopicIdPartit
             await SearchAsync(0, first.Last, ranges.Count - 1, final.First).ConfigureAwait(false);
         }
 
-        return [.. _epochs.Select(each => new EpochStart(new(each.Key), each.Value))];
+        return EpochsWith([]);
 
         // Epochs only rise, so none begins between two batches of the same one.
         async Task SearchAsync(int low, LeaderEpoch lowEpoch, int high, LeaderEpoch highEpoch)
@@ -52,15 +76,7 @@ internal sealed class RangeHistory(TierParts parts, Bucket bucket, TopicIdPartit
         async Task<(LeaderEpoch First, LeaderEpoch Last)> ReadAsync(Index place)
         {
             var data = await DownloadAsync(bucket, partition, ranges[place]).ConfigureAwait(false);
-            var (first, final) = ((LeaderEpoch?)null, LeaderEpoch.None);
-            for (var reader = new RecordBatchReader(data); reader.MoveNext(); )
-            {
-                final = reader.Header.LeaderEpoch;
-                first ??= final;
-                Note(final, reader.Header.BaseOffset);
-            }
-
-            return (first ?? LeaderEpoch.None, final);
+            return NoteEpochs(data);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
@@ -203,8 +202,9 @@ internal sealed class Remains(
             && header.BatchLength <= bytes.Length - length - RecordBatchHeader.LogOverhead
             && (length == 0 ? header.NextOffset > end : header.BaseOffset >= end)
             && !(header.NextOffset > named?.End)
-            && RecordBatchValidator.ValidateFrame(new ReadOnlySequence<byte>(bytes, length, header.SizeInBytes), out _)
-                == RecordBatchFault.None
+            && header.Magic == RecordBatchHeader.CurrentMagic
+            && Crc32C.Compute(bytes.AsSpan(length)[RecordBatchHeader.CrcCoverageStart..header.SizeInBytes])
+                == header.Crc
         )
         {
             (length, end) = (length + header.SizeInBytes, header.NextOffset);

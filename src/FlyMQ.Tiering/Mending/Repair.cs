@@ -37,6 +37,8 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
     // The time until the next fence counts from the first write on.
     private ObjectWriter Writer => _writer ??= new ObjectWriter(tiers, _bucket, _id);
 
+    private RangeHistory History => field ??= new RangeHistory(_parts, _bucket, _id);
+
     private bool IsLate => _writer?.IsLate == true;
 
     /// <returns>Null if nothing could be saved.</returns>
@@ -60,6 +62,7 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
         var entries = await PageAsync(former, ranges).ConfigureAwait(false);
         var (now, added) = await CatchUpAsync().ConfigureAwait(false);
         var manifest = (added?.Manifest ?? former) with { Entries = [.. entries, .. added?.Whole ?? []] };
+        manifest = manifest with { Epochs = History.EpochsWith(manifest.Epochs) };
         // The next manifest no longer counts as inherited.
         manifest = now.HasInheritedManifest ? manifest with { Producers = [] } : manifest;
         // Every sweep spares a partition while its manifest is lost. So a fence need not end this work, which has no steps.
@@ -332,6 +335,7 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
 
     private async Task<ManifestEntry> PutAsync(RangeObjects range)
     {
+        History.NoteEpochs(range.Data);
         await Writer.PutRangeAsync(range).ConfigureAwait(false);
         return range.Entry;
     }
@@ -339,12 +343,12 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
     /// <summary>The epochs and the producers of the lost manifest.</summary>
     private async Task<Manifest> RecallAsync(List<ManifestEntry> ranges)
     {
-        var (history, link) = (new RangeHistory(_parts, _bucket, _id), pointer.Manifest!);
-        var epochs = await history
+        var link = pointer.Manifest!;
+        var epochs = await History
             .EpochsAsync(ranges.FindAll(range => !range.IsHole), new EpochStart(link.EndEpoch, link.End - 1))
             .ConfigureAwait(false);
         var recent = ranges[(ranges.FindLastIndex(range => range.IsHole || range.Base < _inheritedBelow) + 1)..];
-        return new Manifest([], epochs, await history.ProducersAsync(recent, _nowMs).ConfigureAwait(false));
+        return new Manifest([], epochs, await History.ProducersAsync(recent, _nowMs).ConfigureAwait(false));
     }
 
     /// <summary>The present pointer, and what the leader has uploaded during the repair. A busy one would else always come first.</summary>

@@ -19,6 +19,7 @@ internal sealed class ReplicaTrust(NodeTiers tiers, TopicIdPartition partition)
     private (Offset Below, long UntilMs, TierLoss? Known) _confirmed;
     private ImmutableArray<ObjectId> _suspects = [];
     private bool _hasDoubt;
+    private bool _isLookWanted;
 
     /// <summary>Local retention would delete the records below it. Zero unless it waits for a look at the bucket.</summary>
     public Offset WantedBelow
@@ -55,18 +56,31 @@ internal sealed class ReplicaTrust(NodeTiers tiers, TopicIdPartition partition)
             var holds = mayFree && nowMs < _confirmed.UntilMs && (loss is null || loss == _confirmed.Known);
             var below = holds ? _confirmed.Below : Offset.Zero;
             (_confirmed, _wantedBelow) = (default, below == Offset.Zero ? wanted : Offset.Zero);
+            _isLookWanted &= _wantedBelow != Offset.Zero;
             return below;
         }
     }
 
+    /// <summary>A look counts only if local retention waits for it all the while. So none is older than the wish to delete.</summary>
+    /// <returns>The <see cref="Loss"/>.</returns>
+    public TierLoss? BeginLook()
+    {
+        lock (_gate)
+        {
+            _isLookWanted = _wantedBelow != Offset.Zero;
+        }
+
+        return Loss;
+    }
+
     /// <summary>Answers <see cref="WantedBelow"/>. Zero refuses.</summary>
-    /// <param name="known">The <see cref="Loss"/> at the beginning of the look.</param>
+    /// <param name="known">What <see cref="BeginLook"/> has returned.</param>
     public void Confirm(Offset below, TierLoss? known)
     {
         var untilMs = tiers.Parts.MonotonicMs() + TrustedMs;
         lock (_gate)
         {
-            (_confirmed, _wantedBelow) = ((below, untilMs, known), Offset.Zero);
+            (_confirmed, _wantedBelow) = ((_isLookWanted ? below : Offset.Zero, untilMs, known), Offset.Zero);
         }
     }
 

@@ -119,6 +119,13 @@ internal sealed class Ledger(World world, int partition, int keys = 0)
                 continue;
             }
 
+            // A repair of the bucket leaves such a batch where compaction has left none.
+            if (Keys is not null && header is { RecordCount: 0, HasProducerId: false } && header.BaseOffset < End)
+            {
+                from = header.NextOffset;
+                continue;
+            }
+
             var isOld = Keys is not null && header.BaseOffset < End;
             var batch = header.IsControl
                 ? MarkerOf(bytes, header)

@@ -62,7 +62,9 @@ internal sealed class BucketTables(World world)
         // A mended manifest has the numbers of records from the indexes, which only know an upper bound.
         Assert.All(ranges, range =>
             Assert.InRange(
-                range.Batches().Sum(batch => batch.Records.Count),
+                range
+                    .Batches()
+                    .Sum(batch => batch.Records.Count(r => !hasLostObjects || r.Offset >= range.Entry.Base.Value)),
                 hasLostObjects ? 0 : range.Entry.Records,
                 range.Entry.Records
             )

@@ -37,6 +37,8 @@ internal sealed class LosingRun(SimulatedCluster cluster)
         cluster.SwitchTiering(isOn: true, KeptBytes);
         AwaitMended();
         StartCopy(CopyKind.Snapshot);
+        // Local retention has to give up its wishes first. No look protects a file against a loss that follows it.
+        _world.Run(8000);
         Produce();
         foreach (var ledger in cluster.Ledgers)
         {
