@@ -99,10 +99,11 @@ public sealed class RestoreTests
 
         Apply(new DeleteTopics(Guid.NewGuid(), [TopicId]) { TrashAtMs = 1 });
         Apply(new EmptyTrash(Guid.NewGuid(), [TopicId]));
+        var givenUpAt = _image.Version;
         _image = ImageCodec.Decode(ImageCodec.Encode(_image).Span);
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, Restore("given-up", TierSource.Here, version));
 
-        Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: _image.Version, Fence: _image.Version));
+        Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: _image.Version, Fence: givenUpAt));
         Assert.Equal(TopicId, Assert.Single(_image.Tiers!.GivenUp).Id);
         Apply(new ExpireCatalogs(Guid.NewGuid(), KeptFrom: _image.Version, Fence: _image.Version));
         Assert.Empty(_image.Tiers!.GivenUp);

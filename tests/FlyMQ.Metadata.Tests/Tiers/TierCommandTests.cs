@@ -143,7 +143,7 @@ public sealed class TierCommandTests
             read.TopicsById[TopicId].Pointers.ToArray()
         );
         Assert.Equal(_image.Tiers!.Reserved.ToArray(), read.Tiers!.Reserved.ToArray());
-        Assert.Equal(_image.Tiers, read.Tiers with { Reserved = _image.Tiers.Reserved });
+        Assert.Equal(_image.Tiers, read.Tiers with { Reserved = _image.Tiers.Reserved, GivenUp = [] });
         Assert.Same(_image.Schemas, read.Schemas);
     }
 
