@@ -24,9 +24,10 @@ internal static class BatchCheck
         using var opened = OpenedBatch.Open(bytes, header, MaxBatchBytes);
         var first = default(RecordAddress);
         var count = 0;
+        var erased = partition.ErasedOf(header);
         foreach (var record in opened.Records)
         {
-            var offset = header.BaseOffset.Value + count;
+            var offset = header.BaseOffset.Value + erased + count;
             if (!RecordAddress.TryRead(record.Value, out var address))
             {
                 partition.Report(Wrong.Damaged, offset, "a value that a producer made", $"{record.Value.Length} other bytes");

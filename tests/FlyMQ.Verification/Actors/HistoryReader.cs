@@ -91,7 +91,9 @@ internal sealed class HistoryReader(Load load, Random random)
                 {
                     _ = RecordBatchHeader.TryRead(bytes.Span, out var header);
                     var crc = Crc32C.Compute(bytes.Span[RecordBatchHeader.CrcCoverageStart..]);
-                    if ((header.BaseOffset.Value, crc) != (read.Base, read.Crc))
+                    var isRest =
+                        partition.ErasedOf(header) > 0 && BatchCheck.Read(partition, bytes, header) is not null;
+                    if (header.BaseOffset.Value != read.Base || (crc != read.Crc && !isRest))
                     {
                         partition.Report(Wrong.Changed, read.Base, $"{read}", $"{crc} at {header.BaseOffset}");
                     }

@@ -132,6 +132,13 @@ internal sealed class Reader(Load load, int number, int readers, Random random)
     {
         _ = RecordBatchHeader.TryRead(batch.Span, out var header);
         var read = new ReadBatch(header.BaseOffset.Value, header.RecordCount, header.Crc, batch.Length, header.MaxTimestamp, SentMs: -1);
+        if (partition.ErasedOf(header) > 0)
+        {
+            _ = BatchCheck.Read(partition, batch, header);
+            partition.FindRest(header.NextOffset.Value);
+            return header.NextOffset.Value;
+        }
+
         if (BatchCheck.Read(partition, batch, header) is { } first)
         {
             partition.Find(wanted, read with { SentMs = first.SentMs }, first);

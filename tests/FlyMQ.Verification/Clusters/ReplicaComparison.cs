@@ -1,4 +1,5 @@
 using FlyMQ.Records;
+using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 
@@ -38,7 +39,10 @@ internal static class ReplicaComparison
             // Retention goes on after the last reading, and each replica has segments of its own.
             var first = stored.Count == 0 ? end : stored.Keys.Min();
             var due = read.Where(batch => batch.Base >= first || !(profile.IsTiered || MayHaveExpired(batch, profile)));
-            if (due.Where(batch => !Has(stored, batch)).Take(1).ToList() is [var missing])
+            if (
+                due.Where(batch => !Has(stored, batch) && !HasRest(stored, batch, partition)).Take(1).ToList()
+                is [var missing]
+            )
             {
                 partition.Report(Wrong.Replica, missing.Base, $"{missing} in replica {index + 1}", "none or another");
             }
@@ -48,7 +52,11 @@ internal static class ReplicaComparison
             }
         }
 
-        context.Tally.Compared += CompareWithEachOther($"{partition.Topic.Name}-{partition.Index}", replicas, context);
+        // Each replica erases by the start that it knows.
+        var whole = replicas.ConvertAll(stored =>
+            stored.Where(each => partition.ErasedOf(HeaderOf(each.Value)) == 0).ToDictionary()
+        );
+        context.Tally.Compared += CompareWithEachOther($"{partition.Topic.Name}-{partition.Index}", whole, context);
 
         bool MayHaveExpired(ReadBatch batch, TopicProfile kept) =>
             (kept.RetentionMs >= 0 && batch.SentMs + kept.RetentionMs < DateTimeOffset.UtcNow.ToUnixTimeMilliseconds())
@@ -81,6 +89,14 @@ internal static class ReplicaComparison
     private static bool Has(Dictionary<long, byte[]> stored, ReadBatch batch) =>
         stored.TryGetValue(batch.Base, out var bytes)
         && Crc32C.Compute(bytes.AsSpan(RecordBatchHeader.CrcCoverageStart)) == batch.Crc;
+
+    // A stop erases the deleted records of the batch in which a log starts.
+    private static bool HasRest(Dictionary<long, byte[]> stored, ReadBatch batch, PartitionLedger partition) =>
+        stored.TryGetValue(batch.Base, out var bytes)
+        && HeaderOf(bytes) is var header
+        && header.NextOffset.Value == batch.End
+        && partition.ErasedOf(header) > 0
+        && BatchCheck.Read(partition, bytes, header)?.SentMs == batch.SentMs;
 
     private static RecordBatchHeader HeaderOf(byte[] batch) =>
         RecordBatchHeader.TryRead(batch, out var header) ? header : throw new InvalidDataException("no batch");

@@ -1,3 +1,5 @@
+using FlyMQ.Records;
+
 namespace FlyMQ.Verification.Model;
 
 /// <summary>
@@ -185,6 +187,25 @@ internal sealed partial class PartitionLedger(TopicModel topic, int index, LoadC
                 Interlocked.Add(ref context.Tally.Verified, batch.Count);
                 DropWhenSettled(lane);
             }
+        }
+    }
+
+    /// <summary>The first records of a batch that the broker has erased. 0 if it lacks more than were to be deleted.</summary>
+    public int ErasedOf(in RecordBatchHeader batch)
+    {
+        var lacking = batch.LastOffsetDelta + 1 - batch.RecordCount;
+        lock (_gate)
+        {
+            return batch.BaseOffset.Value + lacking <= _deletedTo ? lacking : 0;
+        }
+    }
+
+    /// <summary>The rest of a batch has been read again, whose first records are erased.</summary>
+    public void FindRest(long end)
+    {
+        lock (_gate)
+        {
+            _cursor = end;
         }
     }
 
