@@ -244,7 +244,8 @@ public sealed partial class Partition
                 : default;
             others = Offset.Min(others, bounds?.TombstonesMayGoBelow ?? others);
             // A restore to a time needs the values that later ones replace, so a backup gets them first.
-            var uploaded = bounds is { IsBackup: true } && remote!.Cleaning is not null ? bounds.Next : _view.LastStableOffset;
+            var uploaded =
+                bounds is { IsBackup: true } && remote!.Cleaning is not null ? bounds.Next : _view.LastStableOffset;
             return new CleaningLimits(Offset.Min(_view.LastStableOffset, uploaded), _view.HighWatermark, others)
             {
                 Goal = goal,

@@ -181,7 +181,14 @@ public sealed class BackupScenarios : Scenario
     [Fact]
     public void With_a_backup_no_replica_compacts_a_value_that_the_bucket_has_not_got()
     {
-        Begin(new ClusterSettings { Tiering = Eager, Compaction = new() { MinDirtyRatio = 0 }, Keys = 3 });
+        Begin(
+            new ClusterSettings
+            {
+                Tiering = Eager,
+                Compaction = new() { MinDirtyRatio = 0 },
+                Keys = 3,
+            }
+        );
         SwitchOn(isBackup: true);
         Tiers.Bucket.Refuses = (_, _, key) => key.EndsWith(".data", StringComparison.Ordinal);
         Write(A, 20);

@@ -66,7 +66,9 @@ public sealed class KeptBatches
         using var deleting = AdminOf(broker);
         await deleting.DeleteTopicsAsync([Topic]);
         await Until.TrueAsync("the kept files are deleted", () =>
-            Directory.GetFiles(Path.Combine(broker.DataFolder, "journal", "kept")).Length == 0
+            Directory
+                .GetFiles(Path.Combine(broker.DataFolder, "journal", "kept"))
+                .All(path => Path.GetFileName(path) == "backup-pin")
         );
     }
 

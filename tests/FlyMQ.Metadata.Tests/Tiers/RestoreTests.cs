@@ -95,7 +95,10 @@ public sealed class RestoreTests
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, Restore("expired", TierSource.Here, version - 1));
         Assert.Equal(ErrorCode.None, Restore("kept", TierSource.Here, version));
         Assert.Equal(ErrorCode.None, Restore("cut", "other/", version));
-        Assert.Equal([TierSource.Here, "other/"], _image.Topics["cut"].Pointers[0].Sources.Select(source => source.Root));
+        Assert.Equal(
+            [TierSource.Here, "other/"],
+            _image.Topics["cut"].Pointers[0].Sources.Select(source => source.Root)
+        );
 
         Apply(new DeleteTopics(Guid.NewGuid(), [TopicId]) { TrashAtMs = 1 });
         Apply(new EmptyTrash(Guid.NewGuid(), [TopicId]));
