@@ -23,6 +23,7 @@ internal sealed record Remnant(
 
 /// <summary>Finds what a partition's folders still have of lost offsets. Its methods throw <see cref="ObjectStoreException"/>.</summary>
 internal sealed class Remains(
+    TierParts parts,
     Bucket bucket,
     TopicIdPartition partition,
     TierPointer pointer,
@@ -32,20 +33,31 @@ internal sealed class Remains(
 {
     private const int ReadsAtOnce = 8;
 
-    private readonly List<ListedObject> _data =
-    [
-        .. listing
-            .Objects.Where(each => each.Kind == ObjectKind.Data && each.Id.Version <= pointer.Manifest!.Id.Version)
-            .Where(each => !each.IsOfSource || each.Id.Version < pointer.Since)
-            .OrderBy(each => each.Offset),
-    ];
+    private readonly List<ListedObject> _data = Listed(listing, pointer, ObjectKind.Data);
 
     /// <param name="nowMs">Stands for the time of records that have none.</param>
     /// <returns>In the order of their offsets, and without overlaps. Of two objects with an offset, the later one has it.</returns>
     public async Task<List<Remnant>> OfAsync(LostObject lost, long nowMs)
     {
+        var objects = Between(_data, lost.Entry?.Base ?? Offset.Zero, lost.End).Where(data => MayStandIn(data, lost));
+        var found = await FindAsync(objects, lost, nowMs).ConfigureAwait(false);
+        return lost.Entry is { IsPage: false } || lost.Start >= pointer.CleanedBelow
+            ? Choose(found, lost)
+            : await ChooseCleanedAsync(found, lost, nowMs).ConfigureAwait(false);
+    }
+
+    private static List<ListedObject> Listed(PartitionListing listing, TierPointer pointer, ObjectKind kind) =>
+        [
+            .. listing
+                .Objects.Where(each => each.Kind == kind && each.Id.Version <= pointer.Manifest!.Id.Version)
+                .Where(each => !each.IsOfSource || each.Id.Version < pointer.Since)
+                .OrderBy(each => each.Offset),
+        ];
+
+    private async Task<List<Remnant>> FindAsync(IEnumerable<ListedObject> objects, LostObject lost, long nowMs)
+    {
         List<Remnant> found = [];
-        foreach (var some in Within(lost).Where(data => MayStandIn(data, lost)).Chunk(ReadsAtOnce))
+        foreach (var some in objects.Chunk(ReadsAtOnce))
         {
             var indexes = await Task.WhenAll(some.Select(IndexOrNullAsync)).ConfigureAwait(false);
             foreach (var (data, index) in some.Zip(indexes))
@@ -54,7 +66,67 @@ internal sealed class Remains(
             }
         }
 
-        return Choose([.. found.Where(each => each.End > lost.Start)], lost);
+        return found.FindAll(each => each.End > lost.Start);
+    }
+
+    /// <summary>
+    /// With the list of ranges lost, the latest object that is left may be one that the cleaner has replaced. Of the
+    /// committed ranges only the sum of their bytes is known.
+    /// </summary>
+    private async Task<List<Remnant>> ChooseCleanedAsync(List<Remnant> found, LostObject lost, long nowMs)
+    {
+        var committedBytes = lost.Entry?.Bytes ?? pointer.Bytes;
+        // The index alone may also be of a write that has failed, so it counts only if something is surely lost.
+        var gone = LeastBytes(found) > committedBytes ? await FindGoneAsync(lost, nowMs).ConfigureAwait(false) : [];
+        var chosen = Choose([.. found, .. gone], lost);
+        var areCommitted =
+            chosen.Sum(each => each.Object.Bytes) == committedBytes
+            && chosen.Sum(each => each.End - Offset.Max(each.Start, lost.Start)) == lost.End - lost.Start;
+        chosen.RemoveAll(each => listing.BytesOf(each.Object.Id, ObjectKind.Data) < 0);
+        if (areCommitted)
+        {
+            return chosen;
+        }
+
+        var later = await FindAsync(Between(_data, lost.End, pointer.CleanedBelow), lost, nowMs).ConfigureAwait(false);
+        var deleted = new DeletedKeys(parts, bucket, partition, pointer.CleanedBelow);
+        await deleted.ReadAsync([.. found, .. later]).ConfigureAwait(false);
+        return await deleted
+            .LeaveOutAsync(chosen, hasReplaced: LeastBytes([.. found, .. gone]) > committedBytes)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>The cleaned ranges of which only the index is left.</summary>
+    private async Task<List<Remnant>> FindGoneAsync(LostObject lost, long nowMs)
+    {
+        var (from, upTo) = (lost.Entry?.Base ?? Offset.Zero, Offset.Min(lost.End, pointer.CleanedBelow));
+        var indexes = Between(Listed(listing, pointer, ObjectKind.Index), from, upTo);
+        List<Remnant> gone = [];
+        foreach (var listed in indexes.Where(each => listing.BytesOf(each.Id, ObjectKind.Data) < 0))
+        {
+            if (await IndexOrNullAsync(listed).ConfigureAwait(false) is { } index && index.RangeEnd > lost.Start)
+            {
+                var range = Describe(EntryOf(listed, listed.Bytes), index, nowMs);
+                gone.Add(new Remnant(range, range.Base, range.End, index.Blocks, index.Aborted));
+            }
+        }
+
+        return gone;
+    }
+
+    /// <summary>No row of remnants up to the last offset has fewer bytes. The offsets between two of them count as none.</summary>
+    private static long LeastBytes(List<Remnant> remnants)
+    {
+        var ends = remnants.Select(each => each.End).Append(Offset.Zero).Distinct().Order().ToArray();
+        var least = Array.ConvertAll(ends, end => end == Offset.Zero ? 0 : long.MaxValue);
+        foreach (var remnant in remnants.OrderBy(each => each.End))
+        {
+            var (start, end) = (Array.BinarySearch(ends, remnant.Start), Array.BinarySearch(ends, remnant.End));
+            var before = least[start >= 0 ? start : ~start - 1];
+            least[end] = Math.Min(least[end], before + remnant.Blocks.Sum(block => (long)block.Bytes));
+        }
+
+        return least[^1];
     }
 
     private static List<Remnant> Choose(List<Remnant> found, LostObject lost)
@@ -109,15 +181,14 @@ internal sealed class Remains(
     private static ManifestEntry EntryOf(ListedObject data, long indexBytes) =>
         new(IsPage: false, data.Id, data.Offset, data.Offset, data.Bytes, (int)indexBytes, -1, -1, -1);
 
-    private IEnumerable<ListedObject> Within(LostObject lost)
+    private static IEnumerable<ListedObject> Between(List<ListedObject> objects, Offset from, Offset upTo)
     {
         // No object compares as equal, so the search ends before the first one with that offset.
-        var from = lost.Entry?.Base ?? Offset.Zero;
-        var first = ~_data.BinarySearch(
+        var first = ~objects.BinarySearch(
             default,
             Comparer<ListedObject>.Create((data, _) => data.Offset < from ? -1 : 1)
         );
-        return _data.Skip(first).TakeWhile(data => data.Offset < lost.End);
+        return objects.Skip(first).TakeWhile(data => data.Offset < upTo);
     }
 
     // An object from before a compaction has values whose tombstones may be gone. One from before a restore may have other records.

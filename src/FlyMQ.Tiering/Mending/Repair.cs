@@ -119,10 +119,12 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
     private async Task<List<Part>> PlanAsync()
     {
         var from = inventory.Lost[0].Entry?.Base ?? Offset.Zero;
-        var listing = await PartitionListing
-            .OfAsync(_bucket, _id, pointer, from, inventory.Lost[^1].End)
-            .ConfigureAwait(false);
-        var remains = new Remains(_bucket, _id, pointer, listing, Suspects);
+        // The keys of a lost page may have their tombstones in later ranges.
+        var upTo = inventory.Lost.Max(lost =>
+            lost.Kind == ObjectKind.Page ? Offset.Max(lost.End, pointer.CleanedBelow) : lost.End
+        );
+        var listing = await PartitionListing.OfAsync(_bucket, _id, pointer, from, upTo).ConfigureAwait(false);
+        var remains = new Remains(_parts, _bucket, _id, pointer, listing, Suspects);
         List<Part> parts = [.. inventory.Whole.Select(range => new Part(range.Base, range.End) { Whole = range })];
         foreach (var lost in inventory.Lost)
         {

@@ -1,5 +1,6 @@
 using FlyMQ.Cluster.Tests.Model;
 using FlyMQ.Cluster.Tests.Model.Tiering;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -223,6 +224,70 @@ public sealed class MendingScenarios : Scenario
         GoOn();
     }
 
+    /// <param name="suffixes">Of the objects that go with the list, among those that compaction has written for one range.</param>
+    /// <param name="losesTombstones">The trash loses all that followed that range, so nothing shows which keys were deleted.</param>
+    [Theory]
+    [InlineData(".manifest", ".data", false)]
+    [InlineData(".manifest", ".data .index", false)]
+    [InlineData(".manifest", ".data .index", true)]
+    [InlineData(".page", ".data .index", false)]
+    public void No_object_from_before_a_compaction_brings_a_deleted_key_back(
+        string list,
+        string suffixes,
+        bool losesTombstones
+    )
+    {
+        var uploads = BeginWithDeletedKeys();
+        var (ranges, needed, listKey) = (Tiers.RangesOf(Ledger), Tiers.KeysOf(Ledger), Needed(list)[0]);
+        var (kept, lost) = (RecordsOf(ranges), ranges[0].Entry);
+        var latest = Ledger.Keys!.Latest.ToDictionary(record => record.Key);
+        var stale = uploads.First(range => RecordsOf([range]).Exists(IsDeleted)).Entry;
+        Assert.True(stale.End <= lost.End);
+        Tiers.ChecksObjects = false;
+        Lose(
+            from key in Bucket.Objects.Keys
+            where suffixes.Split(' ').Contains(Path.GetExtension(key))
+            let isUpload = uploads.Exists(range => range.Entry.Id == Tiers.Keys.OwnerOrNull(key)?.Item2)
+            where
+                long.Parse(Path.GetFileName(key)[..20], null) < lost.End.Value
+                    ? !isUpload
+                    : losesTombstones && !needed.Contains(key)
+            select key
+        );
+        Lose([listKey]);
+
+        Until(() => !Tiers.KeysOf(Ledger).Contains(listKey) && Loss?.Stage != LossStage.Found);
+
+        Assert.DoesNotContain(RecordsOf(Tiers.RangesOf(Ledger)), IsDeleted);
+        var loss = Loss!;
+        Assert.True(loss.Start <= stale.Base && stale.End <= loss.End);
+        Assert.True(losesTombstones || loss.End <= lost.End);
+        Assert.True(Quorum.Commit(new ReportLosses(World.NewId(), [loss with { Stage = LossStage.GivenUp }])).IsOk);
+        Until(() => Loss is null);
+        var left = RecordsOf(Tiers.RangesOf(Ledger));
+        Assert.DoesNotContain(left, IsDeleted);
+        Assert.Subset(
+            left.ToHashSet(),
+            kept.Where(r => r.Offset < loss.Start.Value || r.Offset >= loss.End.Value).ToHashSet()
+        );
+
+        bool IsDeleted(KeyedRecord record) => record.Value is not null && latest[record.Key].Value is null;
+    }
+
+    [Theory]
+    [InlineData(".manifest")]
+    [InlineData(".page")]
+    public void A_compacted_partition_loses_no_record_with_a_list_of_its_ranges(string suffix)
+    {
+        BeginWithDeletedKeys();
+        var (kept, key) = (RecordsOf(Tiers.RangesOf(Ledger)), Needed(suffix)[0]);
+
+        Lose([key]);
+
+        Until(() => !Tiers.KeysOf(Ledger).Contains(key) && Loss is null);
+        Assert.Equal(kept, RecordsOf(Tiers.RangesOf(Ledger)));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -239,6 +304,47 @@ public sealed class MendingScenarios : Scenario
         copy.Stop();
         Assert.True(copy.HasYielded);
         GoOn();
+    }
+
+    private static List<KeyedRecord> RecordsOf(List<StoredRange> ranges) =>
+        [.. ranges.SelectMany(range => range.Batches()).SelectMany(batch => batch.Records)];
+
+    /// <summary>Compacts the bucket until the tombstones are gone, and no disk has the records.</summary>
+    /// <returns>The ranges as they were uploaded. The trash still has them.</returns>
+    private List<StoredRange> BeginWithDeletedKeys()
+    {
+        Begin(
+            new ClusterSettings
+            {
+                Tiering = Quick with { TrashMs = 3_600_000, RangeBytes = 400, RangesOfUpload = 4 },
+                Compaction = new() { MinDirtyRatio = 0, DeleteRetentionMs = 200 },
+                Keys = 20,
+            }
+        );
+        var topic = ConfigResource.Topic(SimulatedCluster.TopicName);
+        Cluster.Set(topic, "cleanup.policy", "delete");
+        Cluster.SwitchTiering(isOn: true, 0);
+        World.Run(200);
+        for (var i = 0; i < 80; i++)
+        {
+            if (i == 79)
+            {
+                Array.ForEach(Cluster.Nodes, node => Of(node).Log.EndSegment());
+            }
+
+            Commit(A, Ledger.Make(producerId: 1000, epoch: 0, i, i, records: 1, acks: -1));
+        }
+
+        Until(() => Pointer.End == Ledger.End);
+        var uploads = Tiers.RangesOf(Ledger);
+        Cluster.Set(topic, "cleanup.policy", "compact");
+        Until(() =>
+            Pointer.CleanedBelow == Ledger.End - 1
+            && RecordsOf(Tiers.RangesOf(Ledger)).SkipLast(1).All(record => record.Value is not null)
+        );
+        AwaitFreed();
+        World.Run(500);
+        return uploads;
     }
 
     private void BeginTiered(int localBytes = 0, TieringOptions? options = null)

@@ -212,7 +212,8 @@ internal sealed class TierChecks
 
                 _ = Read(range.Base, range.Id, ObjectKind.Index, RangeIndex.Read);
                 var data = Find(range.Base, range.Id, ObjectKind.Data);
-                if (_compared.Add(needed[^1]))
+                // Offsets that were given up have no epoch.
+                if (_compared.Add(needed[^1]) && (ChecksObjects || range.Records > 0))
                 {
                     var shown = ledger.Show(node: 0, data, range.Base);
                     Assert.True(Tables is null ? shown == range.End : shown <= range.End, $"{range} ends at {shown}.");
