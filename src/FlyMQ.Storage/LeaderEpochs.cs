@@ -98,7 +98,7 @@ internal sealed class LeaderEpochs
     {
         _entries.Clear();
         var lines = Encoding.ASCII.GetString(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        if (lines.Length < 2 || lines[0] != "0" || !int.TryParse(lines[1], NumberStyles.None, CultureInfo.InvariantCulture, out var count) || lines.Length != count + 2)
+        if (lines.Length < 2 || bytes[^1] != '\n' || lines[0] != "0" || !int.TryParse(lines[1], NumberStyles.None, CultureInfo.InvariantCulture, out var count) || lines.Length != count + 2)
         {
             return false;
         }
@@ -106,7 +106,8 @@ internal sealed class LeaderEpochs
         foreach (var line in lines.Skip(2))
         {
             var parts = line.Split(' ');
-            if (parts.Length != 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) || !long.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var start))
+            if (parts.Length != 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) || !long.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var start)
+                || (_entries is [.., var last] && (epoch <= last.Epoch.Value || start < last.Start.Value)))
             {
                 _entries.Clear();
                 return false;

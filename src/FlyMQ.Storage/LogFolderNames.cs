@@ -17,6 +17,7 @@ public static class LogFolderNames
     [
         LogFileNames.PartitionMetadata,
         LogFileNames.LeaderEpochs,
+        LogFileNames.GiveUp,
         JournalSalvage.Unfinished,
     ];
 
@@ -34,7 +35,7 @@ public static class LogFolderNames
         && (
             // Its owner alone may list it.
             Path.GetFileName(folder).StartsWith(".Trash-", StringComparison.Ordinal)
-            || (files.List(folder) is var entries && entries.Any(IsNotOurs) && !entries.Any(IsForRecords))
+            || (ListOrNone(files, folder) is var entries && entries.Any(IsNotOurs) && !entries.Any(IsForRecords))
         );
 
     /// <summary>macOS puts a file <c>._NAME</c> beside each one that it copies.</summary>
@@ -52,6 +53,19 @@ public static class LogFolderNames
                 out _
             ) || !IsForeign(files, folder)
         );
+
+    // A folder that cannot be read may be a log's. Whoever opens it meets the error.
+    private static IReadOnlyList<FolderEntry> ListOrNone(IFiles files, string folder)
+    {
+        try
+        {
+            return files.List(folder);
+        }
+        catch (IOException e) when (e is not StorageShortageException)
+        {
+            return [];
+        }
+    }
 
     // Hidden files say nothing, because file systems leave them in any folder.
     private static bool IsNotOurs(FolderEntry entry) =>

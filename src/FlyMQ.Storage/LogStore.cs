@@ -61,6 +61,7 @@ public sealed class LogStore : ILogStore
         _space = new SpaceWatch(Files, options, Events, () => (_logs.Count, SmallSegments.Count), () => Journal!.WrittenDiskBytes(_queue!.SettledJournalBytes), () => Failure is not null);
         _strays = new StrayLogs(Files, TopicsPath);
         _folders = new LogFolders(Files, TopicsPath, Events);
+        Waiting = new WaitingRecords(Files, options.DataDir);
         Kept = new KeptFolder(Files, JournalPath);
         Collector = new CollectorTurns(this, _strays, () => !options.Threads || NeedsRoomSoon);
         Removals = new FileRemovals(Files, Events, time, () => NeedsRoomSoon, options.Threads ? OnOwnThreadAsync : null) { FolderRemoved = Collector.NoteDeletion };
@@ -124,19 +125,10 @@ public sealed class LogStore : ILogStore
     }
 
     /// <summary>Logs that take no more writes. Walks over all of them, without a lock.</summary>
-    public int FencedLogs
-    {
-        get
-        {
-            var fenced = 0;
-            foreach (var (_, log) in _logs)
-            {
-                fenced += log.FenceReason is not null || log.Listener?.IsFenced == true ? 1 : 0;
-            }
+    public int FencedLogs => Fenced.Count();
 
-            return fenced;
-        }
-    }
+    /// <inheritdoc cref="FencedLogs"/>
+    internal IEnumerable<IPartitionLog> Fenced => _logs.Select(log => log.Value).Where(log => log.FenceReason is not null || log.Listener?.IsFenced == true);
 
     /// <summary>Logs that take writes, although background work has found a file of theirs missing or damaged.</summary>
     internal int DamagedLogs => _logs.Count(log => log.Value is { FenceReason: null, IsDamaged: true });
@@ -185,6 +177,8 @@ public sealed class LogStore : ILogStore
 
     internal KeptFolder Kept { get; }
 
+    internal WaitingRecords Waiting { get; }
+
     internal CollectorTurns Collector { get; }
 
     internal KeepingRules Keeping => _options.Keeping;
@@ -225,7 +219,7 @@ public sealed class LogStore : ILogStore
     /// <param name="time">The clock.</param>
     /// <param name="logger">The logger of the store's findings.</param>
     /// <param name="recovery">Told how far it is.</param>
-    /// <param name="topicOf">Returns the topic of a log that the metadata expects on this node. The store does not open if such a log has had records and its folder is missing.</param>
+    /// <param name="topicOf">Returns the topic of a log that the metadata expects on this node. Such a log is fenced if it has had records and its folder is missing.</param>
     /// <param name="cancellation">Gives the recovery up. The next start repeats it.</param>
     /// <exception cref="IOException">The folder cannot be read or written, or the journal is damaged (<see cref="JournalDamagedException"/>).</exception>
     /// <exception cref="InvalidDataException">The checkpoint is damaged or of another version.</exception>
@@ -548,7 +542,12 @@ public sealed class LogStore : ILogStore
         // Nothing in the journal is needed any more: the next start reads none of it.
         if (TryCheckpoint(withIndexes: true) && _checkpoints.Write(_checkpointer.CoveredSequence, Journal.NextGeneration(_options.NewSecret())))
         {
-            AtomicFile.Write(Files, Path.Combine(_options.DataDir, StoreCheckpoint.CleanShutdown), [(byte)'1', (byte)'\n']);
+            // The folder of an absent log may be as a crash has left it.
+            if (!_logs.Any(log => log.Value is { IsAbsent: true, LastingFence: null }))
+            {
+                AtomicFile.Write(Files, Path.Combine(_options.DataDir, StoreCheckpoint.CleanShutdown), [(byte)'1', (byte)'\n']);
+            }
+
             Journal.FinishKept();
             isErased &= Eraser.TryEmptyJournal();
             isErased &= Removals.TryFinish(_options.EraseAtStop - Time.GetElapsedTime(began));

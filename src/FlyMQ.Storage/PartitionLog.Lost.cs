@@ -1,6 +1,7 @@
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Erasing;
+using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;
@@ -21,7 +22,13 @@ internal sealed partial class PartitionLog
     /// <summary>The collector has not found the log's folder, or some of its places.</summary>
     internal bool LacksFiles { get; set; }
 
+    /// <summary>The start could not open the log's folder. The log is frozen, and has no segments.</summary>
+    internal bool IsAbsent { get; set; }
+
     internal bool IsDamaged => LacksFiles || State.Cleaner.HasPassFoundDamage || State.Cleaner.HasRewriteFoundDamage;
+
+    // A search of no segments would answer that there is no such record.
+    private LogSearch SearchOfAll => IsAbsent ? throw new IOException(FenceReason) : _search;
 
     public async ValueTask GiveUpLostAsync(Offset startOffset)
     {
@@ -60,6 +67,15 @@ internal sealed partial class PartitionLog
             }
 
             return new CutFiles(NeedsCheckpoint: true, DropUpToLost);
+        }
+    }
+
+    /// <summary>Start. Gives an absent log the end that it will have, so that no client takes it for truncated.</summary>
+    internal void NoteWaiting(JournalRecord record, ReadOnlySpan<byte> bytes)
+    {
+        if (RecordBatchHeader.TryRead(bytes[JournalRecord.HeaderSize..], out var header) && record.PayloadLength > 0)
+        {
+            State.EndOffset = State.FlushedOffset = State.TailStartOffset = Offset.Max(EndOffset, header.NextOffset);
         }
     }
 

@@ -40,6 +40,7 @@ internal sealed partial class PartitionLog : IPartitionLog
         Files = new SegmentFiles(store.Files, folder, store.LogFiles, store.Metrics)
         {
             Indexes = store.Indexes, Removals = store.Removals, Kept = store.Kept, Collector = store.Collector, IndexRebuilt = store.Events.IndexRebuilt, HasRoomForIndexes = store.Space.HasRoomForIndexes,
+            FileRebuilt = store.Events.FileRebuilt,
         };
         State = new LogState(id, store.SmallSegments, () => store.QueueToCount(this));
         Snapshots = new ProducerSnapshots(Files, store.Space, store.Events);
@@ -397,9 +398,9 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public Offset SkipEmptyBatches(Offset from, Offset upTo) => RemovedRecords.SkipEmpty(State, from, upTo);
 
-    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) => _search.FindByTimestamp(timestampMs, upTo, maxBytes);
+    public TimestampedOffset? FindByTimestamp(long timestampMs, Offset upTo, long maxBytes = long.MaxValue) => SearchOfAll.FindByTimestamp(timestampMs, upTo, maxBytes);
 
-    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes = long.MaxValue) => _search.FindMaxTimestamp(upTo, maxBytes);
+    public TimestampedOffset? FindMaxTimestamp(Offset upTo, long maxBytes = long.MaxValue) => SearchOfAll.FindMaxTimestamp(upTo, maxBytes);
 
     public BatchPlace? Locate(Offset offset, bool mayReadFiles) => _search.Locate(offset, mayReadFiles);
 

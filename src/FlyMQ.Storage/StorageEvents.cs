@@ -116,4 +116,16 @@ internal sealed partial class StorageEvents(ILogger logger)
 
     [LoggerMessage(3046, LogLevel.Error, "{Path} is missing or damaged. Its log stops when that file is needed. Bring it back.")]
     public partial void FileLost(string path);
+
+    [LoggerMessage(3047, LogLevel.Warning, "{Path} was missing or damaged, and is written anew. No record is lost.")]
+    public partial void FileRebuilt(string path);
+
+    [LoggerMessage(3048, LogLevel.Warning, "{Path} does not say whose log it is, and no partition lacks one. It is set aside as {Folder}, and nothing is deleted.")]
+    public partial void NamelessSetAside(string path, string folder);
+
+    [LoggerMessage(3049, LogLevel.Error, "The journal's records from its damage on are given up, because {Marker} exists. Any partition may lack its latest records. {Damage}")]
+    public partial void JournalGivenUp(string marker, string damage);
+
+    [LoggerMessage(3050, LogLevel.Error, "The records of {Topic}-{Partition} before offset {Offset} are given up, because {Marker} exists.")]
+    public partial void LogGivenUp(string topic, int partition, long offset, string marker);
 }

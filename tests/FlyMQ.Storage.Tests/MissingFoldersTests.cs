@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;
 
-/// <summary>The folder of a log is away for one start: its disk is mounted late, or somebody has moved it.</summary>
+/// <summary>The folders of all logs are away for one start: their disk is mounted late, or somebody has moved them.</summary>
 public sealed class MissingFoldersTests : IDisposable
 {
     private static readonly TopicIdPartition Orders = new(new Guid("00000000-0000-4000-8000-00000000abcd"), 3);
@@ -116,7 +116,13 @@ public sealed class MissingFoldersTests : IDisposable
         Directory.Move(Away, Home);
         var segment = Assert.Single(Directory.GetFiles(Home, "*.log"));
         var bytes = await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken);
-        Assert.StartsWith($"{Home} has records", Assert.Throws<IOException>(Open).Message, StringComparison.Ordinal);
+        // The second start is one after a crash.
+        for (var start = 0; start < 2; start++)
+        {
+            await using var store = Open();
+            Assert.StartsWith($"{Home} has records", store.Find(Orders)!.FenceReason, StringComparison.Ordinal);
+        }
+
         Assert.Equal(bytes, await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken));
     }
 

@@ -135,6 +135,7 @@ internal sealed class BrokerHost : IRunningBroker
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
             FencedLogs = _logs.FencedLogs,
+            FencedNames = [.. _logs.Fenced.Take(ServingFacts.MaxNames).Select(log => $"{log.Topic}-{log.Id.Partition}")],
             DamagedLogs = _logs.DamagedLogs,
             GroupShards = _broker.GroupShards,
             FailedGroupShards = _broker.FailedGroupShards,

@@ -71,6 +71,7 @@ internal sealed partial class ReplicaStore(
             var missing = new ConcurrentDictionary<TopicIdPartition, string>();
             try
             {
+                // A log that it opens without its folder is fenced, and is copied again like any damaged one.
                 return open(id => expected.Contains(id) ? missing[id] = image.TopicOrNull(id.TopicId)!.Name : null);
             }
             catch (Exception e) when (IsDamage(e, isNew) && own.All(id => HasOtherCopy(image, id)))
@@ -81,7 +82,8 @@ internal sealed partial class ReplicaStore(
                     $"damaged-{time.GetUtcNow():yyyyMMdd-HHmmss-fff}"
                 );
                 _store.MoveTo(files, Path.Combine(dataDir, name));
-                SetAside(Path.Combine(dataDir, name), e.Message);
+                // Without the advice for a node that has the only copy.
+                SetAside(Path.Combine(dataDir, name), (e.InnerException as JournalDamagedException ?? e).Message);
                 return open(_ => null);
             }
             catch (IOException) when (!missing.IsEmpty && missing.Keys.All(id => HasOtherCopy(image, id)))

@@ -159,9 +159,9 @@ internal static class HealthRules
 
     private static Problem? LogsProblem(HealthFacts facts) => facts.Serving switch
     {
-        { FencedLogs: 1 } => new Problem("logs_fenced", "1 partition log takes no more writes; the broker's log says which and why.", Severe: false),
-        { FencedLogs: > 1 and var fenced } => new Problem(
-            "logs_fenced", string.Create(CultureInfo.InvariantCulture, $"{fenced} partition logs take no more writes; the broker's log says which and why."), Severe: false),
+        { FencedLogs: 1, FencedNames: var names } => new Problem("logs_fenced", $"1 partition log takes no more writes ({string.Join(", ", names)}); the broker's log says why.", Severe: false),
+        { FencedLogs: > 1 and var fenced, FencedNames: var names } => new Problem(
+            "logs_fenced", string.Create(CultureInfo.InvariantCulture, $"{fenced} partition logs take no more writes, among them {string.Join(", ", names)}; the broker's log says why."), Severe: false),
         { DamagedLogs: > 0 and var damaged } => new Problem(
             "logs_damaged", string.Create(CultureInfo.InvariantCulture, $"Partition logs with a missing or damaged file: {damaged}. The broker's log says which."), Severe: false),
         { TieringStoppage: { } reason } => new Problem("tiering_stopped", $"{reason} Records of tiered topics stay on the disk.", Severe: false),

@@ -20,6 +20,11 @@ public sealed record ServingFacts
     /// <summary>Logs that take no more writes.</summary>
     public int FencedLogs { get; init; }
 
+    internal const int MaxNames = 5;
+
+    /// <summary>Some of the <see cref="FencedLogs"/>, as <c>topic-partition</c>.</summary>
+    internal IReadOnlyList<string> FencedNames { get; init; } = [];
+
     /// <summary>Logs that take writes, although a file of theirs is missing or damaged.</summary>
     internal int DamagedLogs { get; init; }
 

@@ -150,16 +150,36 @@ public sealed class FolderSnapshot
 
     private byte[]? TopicIdIn(string name)
     {
+        var folder = Path.Combine(_source, name);
         try
         {
-            var folder = Path.Combine(_source, name);
             return name.Contains('-', StringComparison.Ordinal) && !LogFolderNames.IsForeign(_files, folder)
                 ? AtomicFile.Read(_files, Path.Combine(folder, LogFileNames.PartitionMetadata))
                 : null;
         }
         catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {
-            return null;
+            return !name.EndsWith(LogFileNames.StraySuffix, StringComparison.Ordinal) && IsNameless(folder)
+                ? throw new IOException(
+                    $"{name} has records but no {LogFileNames.PartitionMetadata}. The next start writes that file again.",
+                    error
+                )
+                : null;
+        }
+    }
+
+    // One listing has both facts, because a new log may be made meanwhile.
+    private bool IsNameless(string folder)
+    {
+        try
+        {
+            var entries = _files.List(folder);
+            return entries.Any(entry => entry.Length > 0 && LogFolderNames.IsForRecords(entry))
+                && entries.All(entry => entry.Name != LogFileNames.PartitionMetadata);
+        }
+        catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
         }
     }
 

@@ -61,7 +61,9 @@ internal sealed class PinnedJournal(IFiles files, StoreCheckpoint checkpoint) : 
         const string Lacking = "the journal was overwritten before it was copied, or is damaged";
         try
         {
-            new JournalReader(files, target, isCovered: false).Replay(
+            var reader = new JournalReader(files, target, isCovered: false);
+            reader.RequireContinuation(checkpoint);
+            reader.Replay(
                 checkpoint.Generation,
                 checkpoint.CoveredSequence,
                 (record, _) => replayed = record.Sequence,

@@ -141,6 +141,9 @@ internal sealed class Journal : IDisposable
         return _files.OldestGenerationAfter(coveredSequence) ?? _firstGeneration;
     }
 
+    /// <summary>True if this process has written a flushed record, and no power loss can take it.</summary>
+    public bool IsOnDisk(long flushedSequence) => _options.Sync == SyncMode.Commit && flushedSequence > _firstSequence;
+
     /// <summary>The generation that the next process begins with: greater than that of any record so far.</summary>
     /// <param name="secret">The next process' own.</param>
     public long NextGeneration(uint secret)

@@ -359,6 +359,13 @@ internal sealed class JournalFiles(IFiles files, string folder, LogStoreOptions 
             }
         }
 
+        if (file is not null && !files.FileExists(file.Path))
+        {
+            // Somebody has deleted it, so no start would find what is written to it.
+            file.Dispose();
+            return For(generation, isKept);
+        }
+
         if (isKept)
         {
             file = new JournalFile(_kept.PathOf(generation), _kept.Create(generation, options.JournalFileBytes)) { IsKept = true };

@@ -1,6 +1,7 @@
 using System.Globalization;
 using FlyMQ.Files;
 using FlyMQ.Storage.Kept;
+using FlyMQ.Storage.Recovery;
 
 namespace FlyMQ.Storage.Journal;
 
@@ -43,11 +44,23 @@ internal sealed class JournalReader(IFiles files, string folder, bool isCovered)
 
     /// <summary>Refuses a journal that does not go on where the checkpoint ends. To be asked before logs are cut back to what the checkpoint says.</summary>
     /// <exception cref="JournalDamagedException">Records between the two are missing.</exception>
-    public void RequireContinuation(long fromGeneration, long coveredSequence)
+    public void RequireContinuation(StoreCheckpoint checkpoint)
     {
-        if (Survey(fromGeneration) is [var first, ..] && first.First.Sequence > coveredSequence + 1)
+        var found = Survey(checkpoint.Generation);
+        if (found is [var next, ..] && next.First.Sequence <= checkpoint.CoveredSequence + 1)
         {
-            new Place(coveredSequence, 0, first.Path, 0).RefuseAfter(first.First);
+            return;
+        }
+
+        // The replay judges a file that the disk cannot read.
+        if (checkpoint.IsJournalBegun && _unread.Count == 0 && !found.Exists(file => file.First.Generation == checkpoint.Generation))
+        {
+            throw JournalDamagedException.Lost(folder);
+        }
+
+        if (found is [var first, ..])
+        {
+            new Place(checkpoint.CoveredSequence, 0, first.Path, 0).RefuseAfter(first.First);
         }
     }
 
@@ -337,20 +350,32 @@ internal sealed class JournalReader(IFiles files, string folder, bool isCovered)
 public sealed class JournalDamagedException : IOException
 {
     internal JournalDamagedException(string path, long position)
-        : this(path, position, $"The journal is damaged: {path} does not read at byte {position} although later flushes reached the disk. Nothing was changed.")
+        : this(path, position, $"The journal is damaged: records are missing at byte {position} of {path} although later flushes reached the disk. That file is damaged there, or one next to it is lost. Nothing was changed.")
     {
     }
 
-    private JournalDamagedException(string path, long position, string message)
-        : base(message) => (FilePath, Position) = (path, position);
+    private JournalDamagedException(string path, long position, string message, Exception? cause = null)
+        : base(message, cause) => (FilePath, Position) = (path, position);
 
     public string FilePath { get; }
 
     public long Position { get; }
 
+    /// <summary>The disk cannot read a page, and the message says how to give that one up.</summary>
+    internal bool IsUnread { get; private init; }
+
+    internal static JournalDamagedException Lost(string folder) =>
+        new(folder, 0, $"The journal is damaged: the file of {folder} in which the last checkpoint ends is lost or overwritten. Nothing was changed.");
+
+    /// <summary>The same with further sentences. This one is its inner exception.</summary>
+    internal JournalDamagedException With(string advice) => new(FilePath, Position, $"{Message} {advice}", this);
+
     /// <param name="path">The file.</param>
     /// <param name="page">The position of a page that the disk cannot read.</param>
     internal static JournalDamagedException Unreadable(string path, long page) => new(path, page, string.Create(
         CultureInfo.InvariantCulture,
-        $"The disk cannot read the {ChunkPool.PageSize} bytes of {path} from byte {page} on. Acknowledged records may be there, so nothing was changed. To start without them and without what follows them in the journal, overwrite these bytes with zeros: dd if=/dev/zero of='{path}' bs={ChunkPool.PageSize} seek={page / ChunkPool.PageSize} count=1 conv=notrunc"));
+        $"The disk cannot read the {ChunkPool.PageSize} bytes of {path} from byte {page} on. Acknowledged records may be there, so nothing was changed. To start without them and without what follows them in the journal, overwrite these bytes with zeros: dd if=/dev/zero of='{path}' bs={ChunkPool.PageSize} seek={page / ChunkPool.PageSize} count=1 conv=notrunc"))
+    {
+        IsUnread = true,
+    };
 }

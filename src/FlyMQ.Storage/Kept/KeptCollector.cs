@@ -169,7 +169,7 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
     // What a log has noted protects its batches while its folder is away. Strays on a disk that is not mounted have nobody.
     private void RequireFolders()
     {
-        var logs = store.Logs.Cast<PartitionLog>().Where(log => !log.State.IsDeleted).ToList();
+        var logs = store.Logs.Cast<PartitionLog>().Where(log => !log.State.IsDeleted && !log.IsAbsent).ToList();
         if (logs.Count > 0 && logs.TrueForAll(log => !LostFiles.HasFolder(log)))
         {
             throw new IOException($"{logs[0].Folder} is missing.");
@@ -197,6 +197,12 @@ internal sealed class KeptCollector(LogStore store, StrayLogs strays, Func<bool>
             catch (FileNotFoundException) when (attempt < ListAttempts)
             {
                 // One of its files was deleted during the listing.
+            }
+            catch (IOException)
+                when (store.Logs.Any(log => log is PartitionLog { IsAbsent: true } absent && absent.Folder == folder))
+            {
+                // Its line in the checkpoint protects its batches.
+                return [];
             }
         }
     }

@@ -41,6 +41,11 @@ internal sealed class LogCatalog(LogStore store, ConcurrentDictionary<TopicIdPar
 
     public async ValueTask DeleteAsync(IReadOnlyCollection<TopicIdPartition> ids)
     {
+        if (ids.Any(store.Waiting.Has))
+        {
+            await store.OnSettlerAsync(() => store.Waiting.Delete(ids)).ConfigureAwait(false);
+        }
+
         var leaving = new List<PartitionLog>(ids.Count);
         foreach (var id in ids)
         {
@@ -94,7 +99,8 @@ internal sealed class LogCatalog(LogStore store, ConcurrentDictionary<TopicIdPar
 
         foreach (var id in ids)
         {
-            if (!logs.TryGetValue(id, out var log))
+            // Records of the journal may wait for the folder of an absent log.
+            if (!logs.TryGetValue(id, out var log) || log.IsAbsent)
             {
                 continue;
             }

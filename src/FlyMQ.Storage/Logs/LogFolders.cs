@@ -106,7 +106,11 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
             var (folder, gone) = (log.Folder, Path.Combine(topicsPath, LogFileNames.LeavingFolder(log.Topic, log.Id, LogFileNames.DeletedSuffix)));
             try
             {
-                if (TryRename(() => log.Files.Rename(gone, files.RenameFolder)))
+                if (log.IsAbsent && !files.FolderExists(folder))
+                {
+                    log.Settled.Forget(folder);
+                }
+                else if (TryRename(() => log.Files.Rename(gone, files.RenameFolder)))
                 {
                     log.Settled.Forget(gone);
                     _renamed.Add(gone);
@@ -201,7 +205,7 @@ internal sealed class LogFolders(IFiles files, string topicsPath, StorageEvents 
 
     private void DeleteInPlace(string folder)
     {
-        // The records go first: a start refuses a folder that has records and no metadata.
+        // The records go first: a start keeps a folder that has records and no metadata.
         foreach (var entry in files.List(folder).Where(LogFolderNames.IsForRecords))
         {
             files.Delete(Path.Combine(folder, entry.Name));

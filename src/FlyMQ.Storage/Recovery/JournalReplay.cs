@@ -39,6 +39,13 @@ internal sealed class JournalReplay(
         }
 
         Records++;
+        if (log.IsAbsent)
+        {
+            log.NoteWaiting(record, bytes);
+            salvage.AddOfAbsent(log, record, bytes);
+            return;
+        }
+
         if (log.IsFrozen)
         {
             salvage.Add(log, record.Sequence, bytes[JournalRecord.HeaderSize..]);

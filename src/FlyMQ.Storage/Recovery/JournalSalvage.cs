@@ -1,22 +1,23 @@
 using System.Globalization;
 using FlyMQ.Files;
+using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
 /// Copies the journal's batches of damaged logs into files beside these logs, because the journal keeps them only until the next checkpoint. Each recovery writes files of its own,
-/// <c>journal-N.salvage</c>, where N is the journal's number of the first batch in it. Used by the thread that opens the store.
+/// <c>journal-N.salvage</c>, where N is the journal's number of the first batch in it. Logs without a folder get <see cref="WaitingRecords"/> instead. Used by the thread that opens the store.
 /// </summary>
 /// <remarks>
 /// A recovery that is interrupted before its checkpoint is repeated from the same journal record. The next one removes the file that was not finished, and gives a finished one the same name
 /// again. So copies do not pile up, and no file is replaced whose batches the journal no longer has.
 /// </remarks>
-internal sealed class JournalSalvage(IFiles files) : IDisposable
+internal sealed class JournalSalvage(IFiles files, WaitingRecords waiting) : IDisposable
 {
     public const string Suffix = ".salvage", Unfinished = "journal.salvage.new";
 
-    private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
-    private (string Folder, IFile File, long Length)? _open;
+    private readonly Dictionary<PartitionLog, (string Unfinished, string Finished)> _paths = [];
+    private (PartitionLog Log, IFile File, long Length)? _open;
 
     /// <param name="log">The log, whose folder has no unfinished file from before.</param>
     /// <param name="sequence">The journal's number of the record.</param>
@@ -30,28 +31,37 @@ internal sealed class JournalSalvage(IFiles files) : IDisposable
             return;
         }
 
-        var (_, file, length) = _open is { } open && open.Folder == log.Folder ? open : Open(log.Folder, sequence);
-        file.Write(batch, length);
-        _open = (log.Folder, file, length + batch.Length);
+        Write(log, sequence, batch);
+    }
+
+    /// <summary>Keeps a whole record for the start at which the log's folder is back.</summary>
+    public void AddOfAbsent(PartitionLog log, in JournalRecord record, ReadOnlySpan<byte> bytes)
+    {
+        if (record.Kind == JournalRecordKind.Truncate)
+        {
+            // A start that is interrupted could not repeat it.
+            log.LastingFence ??= $"{log.Folder} was away when its end had to be cut off. Nothing was deleted.";
+        }
+
+        Write(log, record.Sequence, bytes[..(JournalRecord.HeaderSize + record.PayloadLength)]);
     }
 
     /// <summary>Flushes the files and gives them their names. To be called before each checkpoint, which lets go of the journal's records. Durable when it returns.</summary>
     public void Finish()
     {
         Dispose();
-        foreach (var (folder, name) in _names)
+        foreach (var (path, finished) in _paths.Values)
         {
-            var path = Path.Combine(folder, Unfinished);
             using (var file = files.Open(path, FileOpenMode.Existing))
             {
                 file.Flush();
             }
 
-            files.Rename(path, Path.Combine(folder, name));
-            files.SyncFolder(folder);
+            files.Rename(path, finished);
+            files.SyncFolder(Path.GetDirectoryName(path)!);
         }
 
-        _names.Clear();
+        _paths.Clear();
     }
 
     /// <summary>Closes the open file.</summary>
@@ -61,13 +71,22 @@ internal sealed class JournalSalvage(IFiles files) : IDisposable
         _open = null;
     }
 
+    private void Write(PartitionLog log, long sequence, ReadOnlySpan<byte> bytes)
+    {
+        var (_, file, length) = _open is { } open && open.Log == log ? open : Open(log, sequence);
+        file.Write(bytes, length);
+        _open = (log, file, length + bytes.Length);
+    }
+
     // One file is open at a time, because thousands of logs may be damaged.
-    private (string Folder, IFile File, long Length) Open(string folder, long sequence)
+    private (PartitionLog Log, IFile File, long Length) Open(PartitionLog log, long sequence)
     {
         Dispose();
-        var isNew = _names.TryAdd(folder, string.Create(CultureInfo.InvariantCulture, $"journal-{sequence:D20}{Suffix}"));
-        var file = files.Open(Path.Combine(folder, Unfinished), isNew ? FileOpenMode.CreateNew : FileOpenMode.Existing);
-        _open = (folder, file, file.Length);
+        var isNew = _paths.TryAdd(log, log.IsAbsent
+            ? (waiting.PathOf(log.Id, sequence: null), waiting.PathOf(log.Id, sequence))
+            : (Path.Combine(log.Folder, Unfinished), Path.Combine(log.Folder, string.Create(CultureInfo.InvariantCulture, $"journal-{sequence:D20}{Suffix}"))));
+        var file = files.Open(_paths[log].Unfinished, isNew ? FileOpenMode.CreateNew : FileOpenMode.Existing);
+        _open = (log, file, file.Length);
         return _open.Value;
     }
 }

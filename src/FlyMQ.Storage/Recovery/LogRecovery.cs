@@ -3,6 +3,7 @@ using FlyMQ.Records;
 using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
+using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;
@@ -125,6 +126,38 @@ internal static class LogRecovery
         if (damage is null && kept.LacksKeptFile)
         {
             _ = log.TryFenceForLostKept();
+        }
+
+        if (damage is null && log.LatestEpoch == LeaderEpoch.None && log.StartOffset < log.EndOffset)
+        {
+            RebuildEpochs(log);
+        }
+    }
+
+    /// <summary>Makes a log stand for a folder that cannot be opened. It has the checkpoint's end, and no records. Touches no file.</summary>
+    public static void OpenAbsent(PartitionLog log, LogCheckpoint checkpoint, string reason)
+    {
+        log.State.Restore([], checkpoint with { Notes = [] }, epochs: null);
+        log.FrozenAt = checkpoint;
+        log.IsAbsent = true;
+        log.Freeze(reason);
+    }
+
+    // Without them, replicas could not find the offset at which their logs differ.
+    private static void RebuildEpochs(PartitionLog log)
+    {
+        try
+        {
+            foreach (var batch in CheckedHeaders.From(log.State, Offset.Max(log.StartOffset, log.LostBelow ?? Offset.Zero)))
+            {
+                log.State.Epochs.Note(batch.Header.LeaderEpoch, batch.Header.BaseOffset);
+            }
+
+            log.Files.FileRebuilt?.Invoke(Path.Combine(log.Folder, LogFileNames.LeaderEpochs));
+        }
+        catch (DamagedLogException damage)
+        {
+            log.Fence(damage);
         }
     }
 

@@ -4,8 +4,8 @@ using FlyMQ.Storage.Logs;
 namespace FlyMQ.Storage.Recovery;
 
 /// <summary>
-/// Logs that have had records, that the metadata expects, and whose folders a start does not find. A start without them would begin each again at offset 0, and the next one would cut the returned
-/// folder to that. Used by the thread that opens the store.
+/// Expected logs whose lack is no damage to single partitions: no log has a folder, as when the disk of the topics is not mounted, or another topic's folder has their place.
+/// Used by the thread that opens the store.
 /// </summary>
 /// <param name="folders">Knows where the folders belong.</param>
 /// <param name="found">The logs that are there.</param>

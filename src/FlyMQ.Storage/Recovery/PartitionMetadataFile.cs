@@ -44,6 +44,15 @@ internal static class PartitionMetadataFile
         files.SyncAll(logs[0].Folder);
     }
 
+    /// <summary>Writes the file if it is missing or damaged.</summary>
+    public static void Mend(IFiles files, string folder, Guid topicId)
+    {
+        if (!Encode(topicId).AsSpan().SequenceEqual(AtomicFile.TryRead(files, PathIn(folder))))
+        {
+            Write(files, folder, topicId);
+        }
+    }
+
     /// <summary>A line for a shell that makes the folders of a topic's logs, without records. It overwrites no file.</summary>
     /// <param name="folders">Their path up to the partition's number.</param>
     /// <param name="topicId">Their topic.</param>

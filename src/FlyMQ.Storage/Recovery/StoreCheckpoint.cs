@@ -21,10 +21,13 @@ internal sealed record StoreCheckpoint(
     long CoveredSequence, long Generation, IReadOnlyDictionary<TopicIdPartition, LogCheckpoint> Logs, IReadOnlyDictionary<TopicIdPartition, string> Fences)
 {
     public const string FileName = "log-checkpoint", CleanShutdown = "clean-shutdown";
-    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ", Producers = "producers ", Cleaned = "cleaned ";
+    private const string Version = "flymq-log-checkpoint 1", Fenced = "fenced ", Producers = "producers ", Cleaned = "cleaned ", JournalBegun = "journal begun";
     private const int CrcLine = 9;
 
     public static readonly StoreCheckpoint None = new(0, 1, new Dictionary<TopicIdPartition, LogCheckpoint>(), new Dictionary<TopicIdPartition, string>());
+
+    /// <summary>The journal file of <see cref="Generation"/> was on disk. Without this, a start could not tell its loss from a journal that has had no record.</summary>
+    public bool IsJournalBegun { get; init; }
 
     /// <summary>Durable when it returns.</summary>
     public static void Write(IFiles files, string dataDir, StoreCheckpoint checkpoint)
@@ -70,6 +73,11 @@ internal sealed record StoreCheckpoint(
             {
                 text.Append(CultureInfo.InvariantCulture, $"{Cleaned}{id.TopicId:N} {id.Partition} {string.Join(':', cleaner.ToNumbers())}\n");
             }
+        }
+
+        if (checkpoint.IsJournalBegun)
+        {
+            text.Append(JournalBegun).Append('\n');
         }
 
         return WithChecksum(text);
@@ -151,7 +159,7 @@ internal sealed record StoreCheckpoint(
         }
 
         var fences = LinesOf(Fenced, fields: 3).ToDictionary(IdIn, parts => parts[2]);
-        return new StoreCheckpoint(long.Parse(head[0], CultureInfo.InvariantCulture), long.Parse(head[1], CultureInfo.InvariantCulture), logs, fences);
+        return new StoreCheckpoint(long.Parse(head[0], CultureInfo.InvariantCulture), long.Parse(head[1], CultureInfo.InvariantCulture), logs, fences) { IsJournalBegun = lines is [.., JournalBegun, _, _] };
 
         IEnumerable<string[]> LinesOf(string prefix, int fields) =>
             lines.Skip(2 + count).Where(line => line.StartsWith(prefix, StringComparison.Ordinal)).Select(line => line[prefix.Length..].Split(' ', fields));

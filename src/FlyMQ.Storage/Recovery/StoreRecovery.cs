@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using FlyMQ.Files;
 using FlyMQ.Files.Platforms;
 using FlyMQ.Records;
@@ -13,6 +12,9 @@ namespace FlyMQ.Storage.Recovery;
 /// <summary>Opens a data folder: finds its logs, compares them with the checkpoint, and replays the journal over them. Used once, before the store's threads run.</summary>
 internal sealed class StoreRecovery
 {
+    /// <summary>An operator makes this file in the data folder to start without the journal's records from a damage on. It counts for one start.</summary>
+    private const string GiveUpJournal = "give-up-journal";
+
     private const double MaxUnsettledOfTails = 1.5;
 
     /// <summary>A log with more headers after its producers' snapshot has small batches. The system reads those ahead by itself.</summary>
@@ -39,9 +41,11 @@ internal sealed class StoreRecovery
     private readonly string _journalPath;
     private readonly string _marker;
     private readonly Func<TopicIdPartition, string?> _topicOf;
-    private readonly MissingLogs _missing;
+    private readonly string _giveUp;
     private readonly ConcurrentDictionary<TopicIdPartition, RaisedStart> _uncoveredStarts = [];
+    private LogFinder _finder = null!;
     private bool _clean;
+    private bool _needsCheckpoint;
     private bool _isFirst;
     private bool _comparesUncovered;
     private bool _replaysKept;
@@ -67,7 +71,8 @@ internal sealed class StoreRecovery
     {
         (_store, _options, _logs, _strays, _folders, _removals) = (store, options, logs, strays, folders, removals);
         (_chunks, _queue, _checkpoints, _checkpointer, _startsFile) = (chunks, queue, checkpoints, checkpointer, startsFile);
-        (_topicOf, _missing) = (topicOf, new MissingLogs(folders, logs.Select(log => log.Value)));
+        _topicOf = topicOf;
+        _giveUp = Path.Combine(options.DataDir, GiveUpJournal);
         _files = store.Files;
         _topicsPath = store.TopicsPath;
         _journalPath = store.JournalPath;
@@ -109,7 +114,7 @@ internal sealed class StoreRecovery
         }
 
         var reader = new JournalReader(_files, _journalPath, _clean);
-        reader.RequireContinuation(checkpoint.Generation, checkpoint.CoveredSequence);
+        ReadJournal(() => reader.RequireContinuation(checkpoint));
         var starts = _startsFile.Recover(isCovered: _clean);
         var many = new ManyAtOnce(_store.OnOwnThreadAsync, _options.OpenLogFiles, cancellation);
         try
@@ -146,7 +151,13 @@ internal sealed class StoreRecovery
     {
         if (_clean)
         {
-            // The marker is true for one start only.
+            if (_finder.NeedsCheckpoint && !_checkpoints.TryWrite())
+            {
+                throw NotSettled();
+            }
+
+            // The markers are true for one start only.
+            DeleteGiveUps();
             _files.Delete(_marker);
             _files.SyncFolder(_options.DataDir);
             return;
@@ -154,16 +165,20 @@ internal sealed class StoreRecovery
 
         if (!_checkpoints.TryWrite())
         {
-            if (_isFirst || _store.Failure is not null)
+            if (_isFirst || _needsCheckpoint || _finder.NeedsCheckpoint || _store.Failure is not null)
             {
                 throw NotSettled();
             }
 
+            DeleteGiveUps();
             _store.Journal.Hold();
             _store.Events.RecoveryLacksRoom(_options.DataDir, SpaceWatch.Describe(_files, _options.DataDir));
             return;
         }
 
+        DeleteGiveUps();
+        _store.Waiting.Find();
+        _store.Waiting.Delete(_store.Waiting.Logs.Where(id => _logs.GetValueOrDefault(id) is not { IsFrozen: true }));
         _uncoveredStarts.Clear();
         if (_logs.Count > 0)
         {
@@ -184,7 +199,13 @@ internal sealed class StoreRecovery
 
     private void FindLogs(StoreCheckpoint checkpoint, Dictionary<TopicIdPartition, RaisedStart> starts, Func<TopicIdPartition, LogConfig> configOf, ManyAtOnce many)
     {
-        var found = ListFolders();
+        _finder = new LogFinder(_store, _logs, _folders, _strays, _topicOf)
+        {
+            Checkpoint = checkpoint, Starts = starts, UncoveredStarts = _uncoveredStarts, ConfigOf = configOf, IsClean = _clean,
+            // Kept batches leave holes, so there is little to compare and little to write again.
+            Buffers = _comparesUncovered && !_replaysKept ? _chunks : null,
+        };
+        Deleted.AddRange(_finder.ListFolders());
         if (Deleted.Count > 0 && (!_options.Threads || _files.FreeBytes(_options.DataDir) - _options.MinFreeBytes < _options.JournalBytes))
         {
             // The replay may need their room.
@@ -192,74 +213,40 @@ internal sealed class StoreRecovery
             Deleted.Clear();
         }
 
-        many.ForEach(found, folder => folder.TopicId = PartitionMetadataFile.Read(_files, folder.Path));
-        var ofLogs = found.Where(folder => folder.TopicId is not null).GroupBy(folder => new TopicIdPartition(folder.TopicId!.Value, folder.Partition));
-        // Somebody may have copied a folder. Then the last one counts, whichever thread is quicker.
-        many.ForEach([.. ofLogs.Select(folders => (Id: folders.Key, Config: configOf(folders.Key), Folders: folders.ToList()))], log =>
-            log.Folders.ForEach(folder => Open(new PartitionLog(_store, log.Id, folder.Topic, folder.Path, log.Config), checkpoint, starts.GetValueOrDefault(log.Id))));
-        foreach (var id in checkpoint.Logs.Where(line => line.Value.RecoveryPoint > Offset.Zero).Select(line => line.Key))
-        {
-            LogOf(id);
-        }
-
-        _missing.RequireNone();
-        // Not earlier: an empty folder may be the place of a disk that is not mounted yet.
-        found.FindAll(folder => folder.TopicId is null && !LogFolderNames.IsForeign(_files, folder.Path)).ForEach(folder => RemoveUnfinished(folder.Path));
+        _finder.OpenAll(many);
         if (_strays.Count > 0)
         {
             _store.Events.LogsAreAside(_strays.Count, _topicsPath);
         }
     }
 
-    /// <summary>The folders that are named like a log's. Those of deleted logs are noted, and strays are counted.</summary>
-    private List<FoundFolder> ListFolders()
+    // Nobody knows whose records a damaged journal had, so only an operator can give them up.
+    private void ReadJournal(Action read)
     {
-        List<FoundFolder> found = [];
-        foreach (var name in _files.List(_topicsPath).Where(e => e.IsFolder).Select(e => e.Name))
+        try
         {
-            var (path, dash) = (Path.Combine(_topicsPath, name), name.LastIndexOf('-'));
-            if (LogFolderNames.IsDeleted(_files, path))
-            {
-                Deleted.Add(path);
-            }
-            else if (!_strays.Found(name) && dash > 0 && int.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var partition))
-            {
-                found.Add(new FoundFolder(path, name[..dash], partition));
-            }
+            read();
         }
-
-        return found;
+        catch (JournalDamagedException e) when (_files.FileExists(_giveUp))
+        {
+            _store.Events.JournalGivenUp(_giveUp, e.Message);
+            _needsCheckpoint = true;
+        }
+        catch (JournalDamagedException e) when (!e.IsUnread)
+        {
+            throw e.With(
+                "Any partition may have had acknowledged records there. Bring back what is missing, or restore a backup. "
+                + $"To start without these and all later records, whose offsets are then used again, keep a copy of the data folder and run: touch '{_giveUp}'");
+        }
     }
 
-    // Called for many logs at once.
-    private void Open(PartitionLog log, StoreCheckpoint checkpoint, RaisedStart start)
+    private void DeleteGiveUps()
     {
-        var known = checkpoint.Logs.TryGetValue(log.Id, out var line);
-        if (known)
+        foreach (var marker in _finder.GiveUps.Append(_giveUp).Where(_files.FileExists))
         {
-            _strays.ForgetCheckpointIn(log.Folder);
+            _files.Delete(marker);
+            _files.SyncFolder(Path.GetDirectoryName(marker)!);
         }
-
-        var (saved, fence) = known ? (line, checkpoint.Fences.GetValueOrDefault(log.Id)) : _strays.CheckpointIn(log.Folder, log.Id);
-        if (_clean && !known && saved.SegmentBytes == 0 && saved.RecoveryPoint == Offset.Zero)
-        {
-            RequireNoRecords(log.Id, log.Folder);
-        }
-
-        var raised = start.Over(saved);
-        if (raised != saved)
-        {
-            _uncoveredStarts[log.Id] = start;
-        }
-
-        // Kept batches leave holes, so there is little to compare and little to write again.
-        LogRecovery.Open(log, raised, fence, _clean && known, _comparesUncovered && !_replaysKept ? _chunks : null);
-        if (_logs.TryGetValue(log.Id, out var replaced))
-        {
-            replaced.Settled.CloseFiles();
-        }
-
-        _logs[log.Id] = log;
     }
 
     // The replay and the partitions would read batch headers for one log after the other. Here they are read for many logs at once, as readers may.
@@ -298,40 +285,6 @@ internal sealed class StoreRecovery
         }
     }
 
-    /// <summary>Finds a log that has had records. Null if it was deleted or set aside, or is missing.</summary>
-    private PartitionLog? LogOf(TopicIdPartition id)
-    {
-        if (!_logs.TryGetValue(id, out var log) && _topicOf(id) is { } topic && !_strays.Has(topic, id))
-        {
-            _missing.Add(topic, id);
-        }
-
-        return log;
-    }
-
-    // A clean stop names every log in its checkpoint. So this folder came later, and the journal does not have what a recovery would cut off.
-    private void RequireNoRecords(TopicIdPartition id, string folder)
-    {
-        if (_topicOf(id) is not null && _folders.HasRecords(folder))
-        {
-            throw new IOException(
-                $"{folder} has records, and {Path.Combine(_options.DataDir, StoreCheckpoint.FileName)} does not know it. No record was deleted. Restore the whole data folder from one backup.");
-        }
-    }
-
-    private void RemoveUnfinished(string folder)
-    {
-        try
-        {
-            _folders.RemoveUnfinished(folder);
-        }
-        catch (IOException e) when (!_folders.HasRecords(folder))
-        {
-            // No log is made in what is left of it, and the next start tries again.
-            _store.Events.CannotDelete(folder, e.Message);
-        }
-    }
-
     // A process that ended in its first start may have made the data folder without a sync. A power loss would take all of it.
     private void SyncNameOfDataFolder()
     {
@@ -366,10 +319,18 @@ internal sealed class StoreRecovery
             _store.Events.Recovering(_logs.Count);
         }
 
-        using var salvage = new JournalSalvage(_files);
-        using var replay = new JournalReplay(_chunks, LogOf, _queue.Add, Settle, RequireConfirmed, record => Cover(record, salvage), salvage);
+        _store.Waiting.Find();
+        using var salvage = new JournalSalvage(_files, _store.Waiting);
+        using var replay = new JournalReplay(_chunks, _finder.LogOf, _queue.Add, Settle, RequireConfirmed, record => Cover(record, salvage), salvage);
+        foreach (var log in _store.Waiting.Logs.Select(_finder.LogOf).OfType<PartitionLog>())
+        {
+            // A second replay of them could undo a later truncation, so their file has to go before the first write.
+            _needsCheckpoint |= !log.IsFrozen;
+            _store.Waiting.Replay(log, log.IsAbsent ? log.NoteWaiting : replay.Apply);
+        }
+
         var said = _store.Time.GetTimestamp();
-        reader.Replay(checkpoint.Generation, checkpoint.CoveredSequence, replay.Apply, (done, total) =>
+        ReadJournal(() => reader.Replay(checkpoint.Generation, checkpoint.CoveredSequence, replay.Apply, (done, total) =>
         {
             progress?.Report(done, total);
             progress?.Replayed(replay.Bytes, replay.Records);
@@ -379,8 +340,9 @@ internal sealed class StoreRecovery
                 said = _store.Time.GetTimestamp();
                 _store.Events.Replayed(done >> 20, total >> 20);
             }
-        });
-        _missing.RequireNone();
+        }));
+        _finder.RequireFit();
+        _finder.ClearNameless();
         SettleOrFail();
         RequireConfirmed();
         // Not earlier: a recovery that begins again would need room for a second copy.
@@ -443,17 +405,11 @@ internal sealed class StoreRecovery
             throw NotSettled();
         }
 
-        _missing.RequireNone();
+        _finder.RequireFit();
         salvage.Finish();
         if (!_checkpoints.Write(record.Sequence, record.Generation))
         {
             throw NotSettled();
         }
-    }
-
-    private sealed record FoundFolder(string Path, string Topic, int Partition)
-    {
-        /// <summary>Null for a folder that was never finished.</summary>
-        public Guid? TopicId { get; set; }
     }
 }

@@ -49,6 +49,21 @@ internal sealed class StrayLogs(IFiles files, string topicsPath)
         files.SyncFolder(topicsPath);
     }
 
+    /// <summary>Start. Renames a folder that does not say whose it is. Durable when it returns.</summary>
+    /// <returns>Its new path.</returns>
+    public string SetAsideNameless(string folder, string topic, int partition)
+    {
+        // A log that has just come back is named in its own checkpoint. Any other gets an id that no topic has.
+        var path = StoreCheckpoint.Read(files, folder).Logs.Keys
+            .Concat(Enumerable.Range(0, int.MaxValue).Select(number => new TopicIdPartition(new Guid(number, 0, 0, new byte[8]), partition)))
+            .Select(id => PathOf(topic, id))
+            .First(each => !files.FolderExists(each));
+        files.MoveFolder(folder, path);
+        _count++;
+        files.SyncFolder(topicsPath);
+        return path;
+    }
+
     /// <summary>Gives a log's folder its name back. Durable when it returns.</summary>
     /// <returns>False when no log of this partition was set aside.</returns>
     public bool TryBringBack(string topic, TopicIdPartition id, string folder)
@@ -58,6 +73,7 @@ internal sealed class StrayLogs(IFiles files, string topicsPath)
             return false;
         }
 
+        PartitionMetadataFile.Mend(files, PathOf(topic, id), id.TopicId);
         Rename(() => files.MoveFolder(PathOf(topic, id), folder));
         Interlocked.Decrement(ref _count);
         files.SyncFolder(topicsPath);

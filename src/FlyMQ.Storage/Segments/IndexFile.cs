@@ -90,7 +90,7 @@ internal readonly struct IndexFile<T>(SegmentFiles files, Offset baseOffset)
     /// <param name="flush">False when the caller flushes them, or nobody does.</param>
     public void Append(IndexEnd<T> end, int count, bool flush)
     {
-        using var file = files.OpenOrCreate(Path);
+        using var file = OpenToWrite(isFromStart: end.Written == 0);
         var position = (long)end.Written * T.Size;
         if (file.Length > position)
         {
@@ -203,5 +203,29 @@ internal readonly struct IndexFile<T>(SegmentFiles files, Offset baseOffset)
         }
     }
 
-    private IFile? Open() => files.Files.FileExists(Path) ? files.Files.Open(Path, FileOpenMode.Read) : null;
+    private IFile? Open()
+    {
+        try
+        {
+            return files.Files.FileExists(Path) ? files.Files.Open(Path, FileOpenMode.Read) : null;
+        }
+        catch (IOException e) when (e is not StorageShortageException)
+        {
+            // It counts as lost. The log has the same facts.
+            return null;
+        }
+    }
+
+    private IFile OpenToWrite(bool isFromStart)
+    {
+        try
+        {
+            return files.OpenOrCreate(Path);
+        }
+        catch (IOException e) when (e is not StorageShortageException && isFromStart && files.Files.FileExists(Path))
+        {
+            files.Delete(Path);
+            return files.OpenOrCreate(Path);
+        }
+    }
 }

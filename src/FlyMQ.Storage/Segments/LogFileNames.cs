@@ -10,6 +10,9 @@ internal static class LogFileNames
     public const string AbortIndex = ".abortindex", Places = ".places";
     public const string LeaderEpochs = "leader-epoch-checkpoint", PartitionMetadata = "partition.metadata";
 
+    /// <summary>An operator makes this file in a folder without segments, to let the log go on without them.</summary>
+    public const string GiveUp = "give-up";
+
     /// <summary>Ends the name of a partition's folder whose files are being deleted, and of one that the cluster's metadata does not know.</summary>
     public const string DeletedSuffix = "-delete", StraySuffix = "-stray";
 

@@ -52,6 +52,9 @@ internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles log
     /// <summary>Told when indexes had to be built from the log.</summary>
     public Action<string>? IndexRebuilt { get; init; }
 
+    /// <summary>Told when another file had to be written anew.</summary>
+    public Action<string>? FileRebuilt { get; init; }
+
     /// <summary>Asked before a closed segment gets its index files. Any thread.</summary>
     public Func<bool> HasRoomForIndexes { get; init; } = () => true;
 

@@ -13,6 +13,9 @@ internal sealed record CheckpointRound(
 {
     private volatile bool _isFlushed;
 
+    /// <inheritdoc cref="Recovery.StoreCheckpoint.IsJournalBegun"/>
+    public bool IsJournalBegun { get; init; }
+
     /// <summary>The reason why the checkpoint was not written; null if it was.</summary>
     public Exception? Failure { get; set; }
 

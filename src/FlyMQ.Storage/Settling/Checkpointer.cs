@@ -78,7 +78,7 @@ internal sealed class Checkpointer(IFiles files, LogStoreOptions options, Concur
             }
 
             LimitOptionalParts(lines);
-            StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences));
+            StoreCheckpoint.Write(files, options.DataDir, new StoreCheckpoint(round.CoveredSequence, round.Generation, lines, round.Fences) { IsJournalBegun = round.IsJournalBegun });
             _written = lines;
             DeleteSupersededSnapshots(round.Logs);
         }

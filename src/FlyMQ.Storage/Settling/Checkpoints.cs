@@ -129,7 +129,7 @@ internal sealed class Checkpoints(LogStore store, ConcurrentDictionary<TopicIdPa
         // While batches are left in memory all of the journal's files are needed. The settled part can be recorded all the same: retention waits for it.
         return queue.IsStalled
             ? checkpointer.BeginPart(withIndexes)
-            : checkpointer.Begin(covered, store.Journal.OldestGenerationAfter(covered), withIndexes);
+            : checkpointer.Begin(covered, store.Journal.OldestGenerationAfter(covered), withIndexes) with { IsJournalBegun = store.Journal.IsOnDisk(covered) };
     }
 
     // Each log is offered the free room and that of its own snapshot. A partition that needs more takes snapshot files sooner.

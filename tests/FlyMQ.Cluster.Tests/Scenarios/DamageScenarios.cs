@@ -39,6 +39,29 @@ public sealed class DamageScenarios : Scenario
     }
 
     [Fact]
+    public void A_replica_that_has_lost_its_folder_beside_another_one_copies_again()
+    {
+        ProduceRequest[] written =
+        [
+            Begin(new ClusterSettings { Partitions = 2 }),
+            .. Enumerable.Range(0, 15).Select(_ => Commit(A)),
+        ];
+        A.Process.Enter(A.Process.Logs.Store.CheckpointOnce);
+        written = [.. written, Commit(A)];
+        Fence(C);
+        Fence(B);
+        A.Kill();
+
+        Harm(A, "remove the log");
+        Restart(A);
+        Unfence(A);
+
+        Until(() => Roles == "leader none, isr [], eligible [2], incomplete [1]");
+        Finish(written);
+        Assert.DoesNotContain(A.Disk.Paths, path => path.Contains("waiting-", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_replica_with_damaged_producer_snapshots_knows_its_producers_from_the_log()
     {
         ProduceRequest[] written = [Begin(), .. Enumerable.Range(0, 15).Select(_ => Commit(A))];

@@ -73,7 +73,7 @@ public sealed class Replication
         (Action Damage, string Said)[] losses =
         [
             (() => FlipLastByte(Directory.GetFiles(log, "*.log").Max()!), "to copy it again"),
-            (() => Directory.Delete(log, recursive: true), "logs are missing"),
+            (() => Directory.Delete(log, recursive: true), "Its records are not in"),
             (() => FlipLastByte(Path.Combine(node.DataFolder, "log-checkpoint"), back: 20), "They were moved to"),
         ];
 

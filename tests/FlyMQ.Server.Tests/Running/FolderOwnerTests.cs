@@ -50,7 +50,7 @@ public sealed class FolderOwnerTests : IDisposable
 
     [Theory]
     [InlineData("metadata/raft.log")]
-    [InlineData("topics/orders-0")]
+    [InlineData("topics")]
     public async Task A_file_or_folder_that_cannot_be_opened_is_named_with_the_command_that_mends_it(string name)
     {
         // Without capabilities, also if the tests run as root.

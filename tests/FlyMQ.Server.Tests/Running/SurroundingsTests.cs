@@ -181,6 +181,46 @@ public sealed class SurroundingsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_partition_without_its_folder_is_named_and_stops_no_other()
+    {
+        await RunAsync(
+            async (_, client) =>
+            {
+                foreach (var topic in (string[])["orders", "payments"])
+                {
+                    await client.CreateAsync(topic);
+                    await client.AppendAsync(topic, Batches.OfProducer(7, 0, ["a"]));
+                }
+            }
+        );
+        Directory.Delete(In("topics/orders-0"), recursive: true);
+        await File.WriteAllTextAsync(In("topics/payments-0/partition.metadata"), "damaged");
+
+        await RunAsync(
+            async (broker, client) =>
+            {
+                var refused = await client.ProduceAsync("orders", Batches.Of("no"));
+                Assert.Contains(In("topics/orders-0"), refused.ErrorMessage, StringComparison.Ordinal);
+                var fetched = await client.FetchAsync(Words.Fetch("orders", 0));
+                Assert.Equal(ErrorCode.KafkaStorageError, fetched.ErrorCode);
+                Assert.Equal(["orders-0"], broker.Look().FencedNames);
+                Assert.Equal(1, await client.AppendAsync("payments", Batches.OfProducer(7, 1, ["b"])));
+            }
+        );
+        Directory.CreateDirectory(In("topics/orders-0"));
+        await File.WriteAllTextAsync(In("topics/orders-0/give-up"), "");
+
+        await RunAsync(
+            async (_, client) =>
+            {
+                Assert.Equal(1, await client.AppendAsync("orders", Batches.Of("c")));
+                Assert.Equal(["c"], (await client.FetchAsync(Words.Fetch("orders", 1))).Values());
+                Assert.Equal(["a", "b"], (await client.FetchAsync(Words.Fetch("payments", 0))).Values());
+            }
+        );
+    }
+
+    [Fact]
     public async Task Deleting_records_past_segments_that_were_removed_by_hand_revives_the_partition()
     {
         // Each of these fills a segment.

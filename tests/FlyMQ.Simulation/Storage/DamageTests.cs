@@ -59,7 +59,7 @@ public class DamageTests
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            Assert.False(path.EndsWith(".log", StringComparison.Ordinal), $"seed {seed}, {path}: damage in one log keeps all of them from being opened. {e.Message}");
+            Assert.False(path.Contains("/topics/", StringComparison.Ordinal), $"seed {seed}, {path}: damage in one log keeps all of them from being opened. {e.Message}");
             Assert.True(e.Message.Contains(path, StringComparison.Ordinal) || e.Message.Contains(Path.GetDirectoryName(path)!, StringComparison.Ordinal), $"seed {seed}, {path}: {e.Message}");
             return true;
         }
@@ -99,5 +99,5 @@ public class DamageTests
 
     private static LogStore Open(SimulatedDisk disk) => LogStore.Open(
         disk, new LogStoreOptions { DataDir = "/data", NewSecret = disk.NewSecret, Threads = false, MinFreeBytes = 0, JournalFileBytes = 32 << 10, JournalBytes = 256 << 10, ChunkBytes = 16 << 10 },
-        _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance);
+        _ => LogConfig.Default, TimeProvider.System, NullLogger.Instance, topicOf: _ => "orders");
 }
