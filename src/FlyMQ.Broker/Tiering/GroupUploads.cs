@@ -141,11 +141,18 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
 
     private async Task PutAsync(ReadShard shard)
     {
-        // A write that fails may still take effect, so the next one must not be skipped.
-        _saved.TryRemove(shard.Object.Shard, out _);
-        var key = tiers.Bucket.Keys.Of(shard.Object);
-        await tiers.BucketFor(TierWork.Groups).PutAsync(key, shard.Bytes).ConfigureAwait(false);
-        _saved[shard.Object.Shard] = shard with { Bytes = default };
+        try
+        {
+            var key = tiers.Bucket.Keys.Of(shard.Object);
+            await tiers.BucketFor(TierWork.Groups).PutAsync(key, shard.Bytes).ConfigureAwait(false);
+            _saved[shard.Object.Shard] = shard with { Bytes = default };
+        }
+        catch (ObjectStoreException)
+        {
+            // A write that fails may still take effect, so the next one must not be skipped.
+            _saved.TryRemove(shard.Object.Shard, out _);
+            throw;
+        }
     }
 
     // Any later leader has a later image, so its objects come after these in a listing.

@@ -105,7 +105,7 @@ public sealed class ClusterRestoreTests : IDisposable
     {
         await using var node = await new TieredNode(_store).StartAsync();
         await node.Client.CreateAsync(Topic, 1, TieredNode.Tiered);
-        foreach (var offset in (long[])[1, 2, 2, 3])
+        foreach (var offset in (long[])[1, 2, 3])
         {
             await node.Client.CommitAsync("readers", Topic, offset);
             await node.UntilSavedAsync(Topic, end: 0);
@@ -116,9 +116,18 @@ public sealed class ClusterRestoreTests : IDisposable
             () => _store.KeysWith("/groups/").DistinctBy(Path.GetDirectoryName).Count() == 3,
             "all shards"
         );
-        var objects = _store.KeysWith("/groups/");
-        // Each shard may have been saved empty.
-        Assert.InRange(objects.Length, 5, 6);
+        // On a slow machine, a savepoint and the coordinator's own upload may both save a change.
+        string[] objects = [];
+        await Until.TrueAsync(
+            async () =>
+            {
+                objects = _store.KeysWith("/groups/");
+                await node.Client.CommitAsync("readers", Topic, 3);
+                await node.MomentAsync();
+                return objects.SequenceEqual(_store.KeysWith("/groups/"));
+            },
+            "a commit of the same offset that uploads nothing"
+        );
         await node.SweepAsync();
         Assert.Equal(objects.GroupBy(Path.GetDirectoryName).Select(shard => shard.Last()), _store.KeysWith("/groups/"));
 
