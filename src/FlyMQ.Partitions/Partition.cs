@@ -778,6 +778,12 @@ public sealed partial class Partition : ILogListener
             return Refused(outside.Error, outside.Message);
         }
 
+        // The backup waits for open transactions. So they get an error that aborts them, and other producers one that they retry.
+        if (_view.Tier is { Bounds.ClosedAt: not 0 } && !header.IsControl)
+        {
+            return Refused(header.IsTransactional ? ErrorCode.InvalidTxnState : ErrorCode.NotLeaderOrFollower, "The topic is being deleted.");
+        }
+
         if (!producers.HasRoomFor(header, options.Network))
         {
             ProducerFigures.NoRoom();

@@ -85,6 +85,7 @@ internal sealed class TieredLog : IRemoteLog
             {
                 ResetEpoch = pointer.ResetEpoch,
                 HeldAt = pointer.HeldAt,
+                ClosedAt = pointer.Backup.ClosedAt,
                 CleanedBelow = cleanedBelow,
                 IsBackup = config.IsBackup,
                 TombstonesMayGoBelow = config.IsBackup ? pointer.CleanedBelow : Offset.Zero,

@@ -21,8 +21,10 @@ internal sealed class BackupsBeforeDeletion(
     }
 
     /// <inheritdoc cref="DeletionBackup.OfTopicsAsync"/>
+    /// <param name="closes">The topics are to be deleted, and so take no records meanwhile.</param>
     public async ValueTask<Dictionary<Guid, string>> OfTopicsAsync(
         IReadOnlyList<Guid> topicIds,
+        bool closes,
         int timeoutMs,
         CancellationToken cancellation
     )
@@ -33,8 +35,18 @@ internal sealed class BackupsBeforeDeletion(
         }
 
         var backup = new DeletionBackup(await StartedAsync(cancellation).ConfigureAwait(false));
-        return await backup.OfTopicsAsync(topicIds, timeoutMs, cancellation).ConfigureAwait(false);
+        return await (
+            closes
+                ? backup.OfClosedTopicsAsync(topicIds, timeoutMs, cancellation)
+                : backup.OfTopicsAsync(topicIds, timeoutMs, cancellation)
+        ).ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="DeletionBackup.ReopenAsync"/>
+    public Task ReopenAsync(IEnumerable<Guid> topicIds) =>
+        tiers() is { } started
+            ? new DeletionBackup(started).ReopenAsync([.. topicIds.Where(IsDue)])
+            : Task.CompletedTask;
 
     /// <inheritdoc cref="DeletionBackup.OfRecordsAsync"/>
     public async ValueTask<IReadOnlyDictionary<TopicIdPartition, BackupProblem>> OfRecordsAsync(

@@ -108,6 +108,7 @@ public static class CommandCodec
             (CommandType.ReportLosses, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportLosses.Read(head.Id, ref r)),
             (CommandType.HoldPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => HoldPartitions.Read(head.Id, ref r)),
             (CommandType.ExpireCatalogs, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ExpireCatalogs.Read(head.Id, ref r)),
+            (CommandType.CloseTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CloseTopics.Read(head.Id, ref r)),
             (CommandType.RequestBackup, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RequestBackup.Read(head.Id, ref r)),
             (CommandType.ReportBackups, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportBackups.Read(head.Id, ref r)),
             (CommandType.EmptyTrash, 1, _, _, _) => reader.Struct((ref MetadataReader r) => EmptyTrash.Read(head.Id, ref r)),

@@ -55,4 +55,5 @@ internal enum CommandType
     ReportBackups = 85,
     NoteInheritedConfigs = 86,
     ChangeRetentionHolds = 87,
+    CloseTopics = 88,
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
@@ -11,6 +12,9 @@ public sealed record DeleteTopics(Guid Id, ImmutableArray<Guid> TopicIds) : Meta
     /// <summary>The time of the deletion, since 1970. Null if tiered topics do not go to the trash.</summary>
     internal long? TrashAtMs { get; init; }
 
+    /// <summary>Refuses a topic with uploads that is not <see cref="CloseTopics">closed</see> and backed up. Only with <see cref="TrashAtMs"/>.</summary>
+    internal bool NeedsBackup { get; init; }
+
     internal override CommandType Type => CommandType.DeleteTopics;
 
     internal override bool IsVital => true;
@@ -21,11 +25,15 @@ public sealed record DeleteTopics(Guid Id, ImmutableArray<Guid> TopicIds) : Meta
         if (TrashAtMs is { } at)
         {
             writer.Int(at);
+            if (NeedsBackup)
+            {
+                writer.Bool(true);
+            }
         }
     }
 
     internal static DeleteTopics Read(Guid id, ref MetadataReader reader) =>
-        new(id, reader.List(static (ref MetadataReader r) => r.Uuid())) { TrashAtMs = reader.AtEnd ? null : reader.Int() };
+        new(id, reader.List(static (ref MetadataReader r) => r.Uuid())) { TrashAtMs = reader.AtEnd ? null : reader.Int(), NeedsBackup = reader.Bool() };
 
     internal override CommandResult Apply(ImageEdit edit) => CommandResult.Ok with { Items = [.. TopicIds.Select(id => Delete(edit, id))] };
 
@@ -38,6 +46,11 @@ public sealed record DeleteTopics(Guid Id, ImmutableArray<Guid> TopicIds) : Meta
 
         if (!topic.Pointers.IsEmpty && TrashAtMs is { } at)
         {
+            if (NeedsBackup && !TieringConfigs.IsCopyDisabled(topic.Configs) && !topic.Pointers.All(pointer => pointer.Backup.IsFinal))
+            {
+                return new CommandItem(topic.Name, id, -1, ErrorCode.KafkaStorageError, "Nothing was deleted, because the topic may have taken records since their upload. Try again.");
+            }
+
             var (tiers, entry) = (edit.Image.Tiers!, new TrashedTopic(topic with { Mirror = null }, at) { Inherited = edit.Image.Tiers!.Inherited });
             if (!tiers.Trash.Accepts(entry, Limits))
             {

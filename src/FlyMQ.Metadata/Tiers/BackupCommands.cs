@@ -25,7 +25,15 @@ internal enum BackupHoldup
 /// <param name="DoneFor">The version of the last request whose records the pointer has.</param>
 internal readonly record struct BackupState(long AskedAt, long DoneFor, BackupHoldup Holdup)
 {
+    /// <summary>The image version of the <see cref="CloseTopics"/> since which it takes no records; else 0.</summary>
+    public long ClosedAt { get; init; }
+
     public bool IsAsked => AskedAt > DoneFor;
+
+    public bool IsClosed => ClosedAt != 0;
+
+    /// <summary>The pointer has all records, and no further one can come.</summary>
+    public bool IsFinal => IsClosed && DoneFor > ClosedAt;
 }
 
 /// <summary>

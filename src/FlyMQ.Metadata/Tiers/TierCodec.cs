@@ -72,6 +72,7 @@ internal static class TierCodec
             writer.Int(pointer.Backup.AskedAt);
             writer.Int(pointer.Backup.DoneFor);
             writer.Int((int)pointer.Backup.Holdup);
+            writer.Int(pointer.Backup.ClosedAt);
         }
     }
 
@@ -86,7 +87,7 @@ internal static class TierCodec
             AdoptedAt = reader.Int(),
             HeldAt = reader.Int(),
             Hold = new RetentionHold(new(reader.Int()), reader.Int()) is { End.Value: > 0 } hold ? hold : null,
-            Backup = new(reader.Int(), reader.Int(), (BackupHoldup)reader.Int32()),
+            Backup = new(reader.Int(), reader.Int(), (BackupHoldup)reader.Int32()) { ClosedAt = reader.Int() },
         };
 
     public static void Write(MetadataWriter writer, TierSource source)

@@ -24,6 +24,9 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
     /// <summary>Not 0 while an adoption counts the records that it gives up. It names that hold.</summary>
     public long HeldAt { get; init; }
 
+    /// <summary>Not 0 while the topic's deletion waits for its backup. The leader then takes only the markers of transactions.</summary>
+    public long ClosedAt { get; init; }
+
     public bool HasRecords => Start < End;
 
     /// <summary>Every leader's log reaches this far, and the next upload begins here.</summary>

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 
 namespace FlyMQ.Tiering.Backups;
@@ -32,6 +33,39 @@ internal sealed class DeletionBackup(NodeTiers tiers)
             .GroupBy(each => each.Key.TopicId, each => each.Value)
             .ToDictionary(topic => topic.Key, topic => Refusal(topic));
     }
+
+    /// <summary>As <see cref="OfTopicsAsync"/>, but the topics take no records from before the backup, unless it fails.</summary>
+    public async Task<Dictionary<Guid, string>> OfClosedTopicsAsync(
+        IEnumerable<Guid> topicIds,
+        int timeoutMs,
+        CancellationToken cancellation
+    )
+    {
+        List<Guid> due = [.. topicIds.Where(IsDue)];
+        var reopened = due;
+        try
+        {
+            var closed = await _parts
+                .ProposeAsync(new CloseTopics(_parts.NewId(), [.. due], IsClosed: true))
+                .ConfigureAwait(false);
+            var refusals = closed.IsOk
+                ? await OfTopicsAsync(due, timeoutMs, cancellation).ConfigureAwait(false)
+                : due.ToDictionary(id => id, _ => Refusal([BackupProblem.NoQuorum]));
+            // Without a quorum the client would only wait once more.
+            reopened = closed.IsOk ? [.. refusals.Keys] : [];
+            return refusals;
+        }
+        finally
+        {
+            await ReopenAsync(reopened).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Has topics take records again. If the quorum fails now, their leaders ask for it later.</summary>
+    public Task ReopenAsync(IReadOnlyCollection<Guid> topicIds) =>
+        topicIds.Count == 0
+            ? Task.CompletedTask
+            : _parts.ProposeAsync(new CloseTopics(_parts.NewId(), [.. topicIds], IsClosed: false));
 
     /// <param name="starts">The records below these offsets are to go.</param>
     /// <param name="timeoutMs">The client's.</param>

@@ -12,6 +12,7 @@ internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
     private long _askedAt;
     private long _seenAt;
     private Offset? _goal;
+    private (long At, long SeenMs) _closed;
 
     /// <summary>The records below it are due, whatever the lags allow.</summary>
     public Offset Goal => _goal ?? Offset.Zero;
@@ -32,13 +33,20 @@ internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
         // The savepoint of that catalog must not lie beyond the goal, so the high watermark is read after it.
         if (IsAsked && _goal is null && tiers is { Stranger: null } && tiers.Catalog?.Version >= _askedAt)
         {
-            var view = log.Partition.View;
-            _goal = Offset.Max(view.HighWatermark, view.EpochStartOffset);
+            _goal = GoalOrNull(state, log.Partition.View);
         }
 
         var isNew = IsAsked && state.AskedAt > _seenAt;
         _seenAt = state.AskedAt;
         return isNew;
+    }
+
+    /// <summary>Whether the deletion that has closed the topic has had twice its time. Its node may have died.</summary>
+    public bool IsLeftClosed(long nowMs, TieringOptions options)
+    {
+        var at = log.Pointer.Backup.ClosedAt;
+        _closed = _closed.At == at ? _closed : (at, nowMs);
+        return at != 0 && nowMs - _closed.SeenMs >= 2 * options.DeletionWaitMs;
     }
 
     /// <param name="next">The first offset that is neither uploaded nor deleted.</param>
@@ -63,4 +71,10 @@ internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
             : BackupHoldup.Replicas;
         return holdup == pointer.Backup.Holdup ? null : new BackupReport(id, epoch, DoneFor: 0, holdup);
     }
+
+    // A closed partition has acknowledged all that it ever will only at its end, and once it does refuse records.
+    private Offset? GoalOrNull(BackupState state, ReadView view) =>
+        !state.IsClosed ? Offset.Max(view.HighWatermark, view.EpochStartOffset)
+        : view.Tier?.Bounds.ClosedAt == state.ClosedAt ? log.Partition.Log.EndOffset
+        : null;
 }

@@ -57,6 +57,9 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
     /// <inheritdoc cref="LedBackup.IsAsked"/>
     public bool IsAsked => _backup.IsAsked;
 
+    /// <inheritdoc cref="LedBackup.IsLeftClosed"/>
+    public bool IsLeftClosed => _backup.IsLeftClosed(_parts.MonotonicMs(), _parts.Options);
+
     private Partition Partition => log.Partition;
 
     /// <summary>Takes the outcome of <see cref="Uncommitted"/>.</summary>

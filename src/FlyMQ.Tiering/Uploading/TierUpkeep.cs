@@ -6,6 +6,7 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Backups;
 using FlyMQ.Tiering.Cleaning;
 using FlyMQ.Tiering.Holding;
 using FlyMQ.Tiering.Mending;
@@ -97,6 +98,11 @@ internal sealed class TierUpkeep(NodeTiers tiers)
         _cleaner.RunOnce(led);
         BeginUploads(mayUpload: tiers.MayWrite);
         await ReportBackupsAsync().ConfigureAwait(false);
+        List<Guid> leftClosed =
+        [
+            .. led.Where(each => each.Value.IsLeftClosed).Select(each => each.Key.Partition.Id.TopicId).Distinct(),
+        ];
+        await new DeletionBackup(tiers).ReopenAsync(leftClosed).ConfigureAwait(false);
         await KeepSoleCopiesAsync().ConfigureAwait(false);
         foreach (var partition in led.Keys.Select(log => log.Partition))
         {

@@ -1,6 +1,8 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
@@ -51,8 +53,67 @@ public sealed class BackupTests
         Assert.True(what == "records" || message!.Contains($"{WayOut}=true", StringComparison.Ordinal), message);
         Assert.Equal(["kept"], (await client.FetchAsync(Words.Fetch(Topic, 0))).Values());
         Assert.Equal(0, broker.PointerOf(Topic).Start.Value);
+        await UntilWrittenAsync(client, "more");
         Assert.Equal(ErrorCode.None, (await TieredBroker.SetAsync(client, Topic, (WayOut, "true"))).Error);
         Assert.Equal(ErrorCode.None, (await DeleteAsync(client, what)).Error);
+    }
+
+    [Fact]
+    public async Task The_trash_has_every_record_that_was_acknowledged_while_the_topic_was_deleted()
+    {
+        await using var broker = await StartAsync();
+        await using var client = await broker.ConnectAsync();
+        await using var writer = await broker.ConnectAsync();
+        var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
+        var end = await writer.AppendAsync(Topic, Batches.Of("first")) + 1;
+
+        var deletion = DeleteAsync(client, "topic");
+        while (await writer.ProduceAsync(Topic, Batches.Of("more")) is { ErrorCode: ErrorCode.None } written)
+        {
+            end = written.BaseOffset + 1;
+        }
+
+        Assert.Equal(ErrorCode.None, (await deletion).Error);
+        Assert.Equal(end, broker.Metadata.Image.Tiers!.Trash.Find(id)!.Topic.Pointers[0].End.Value);
+    }
+
+    [Fact]
+    public async Task A_deletion_refuses_the_next_write_of_an_open_transaction_and_waits_for_its_end()
+    {
+        await using var broker = await StartAsync();
+        await using var client = await broker.ConnectAsync();
+        await using var writer = await broker.ConnectAsync();
+        var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
+        var producer = await new WireProducer(writer, "writer", true).InitAsync();
+        Assert.Equal(ErrorCode.None, await producer.ProduceAsync(Topic, "open"));
+        await writer.AppendAsync(Topic, Batches.Of("behind it"));
+
+        var deletion = DeleteAsync(client, "topic");
+        await TieredBroker.UntilAsync(
+            () => broker.PointerOf(Topic).Backup.Holdup == BackupHoldup.Transaction,
+            "the holdup"
+        );
+        Assert.Equal(ErrorCode.InvalidTxnState, await producer.ProduceAsync(Topic, "late"));
+        await producer.EndAsync(commits: false);
+
+        Assert.Equal(ErrorCode.None, (await deletion).Error);
+        Assert.InRange(broker.Metadata.Image.Tiers!.Trash.Find(id)!.Topic.Pointers[0].End.Value, 2, 3);
+    }
+
+    [Fact]
+    public async Task A_topic_takes_records_again_when_its_deletion_never_comes_and_a_late_one_is_refused()
+    {
+        await using var broker = await StartAsync(waitMs: 50);
+        await using var client = await broker.ConnectAsync();
+        var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
+
+        await broker.Metadata.ProposeAsync(new CloseTopics(Guid.NewGuid(), [id], IsClosed: true));
+        await TieredBroker.UntilAsync(() => !broker.PointerOf(Topic).Backup.IsClosed, "the end of the wait");
+        await UntilWrittenAsync(client, "later");
+        var late = new DeleteTopics(Guid.NewGuid(), [id]) { TrashAtMs = 1, NeedsBackup = true };
+
+        Assert.Equal(ErrorCode.KafkaStorageError, (await broker.Metadata.ProposeAsync(late)).Items[0].Error);
+        Assert.Equal(["later"], (await client.FetchAsync(Words.Fetch(Topic, 0))).Values());
     }
 
     [Fact]
@@ -67,7 +128,7 @@ public sealed class BackupTests
 
         Assert.Equal(ErrorCode.None, await PurgeAsync(client, before: 1));
         Assert.Contains((0, 2), CatalogedOffsets(broker, id));
-        Assert.Equal(Metadata.Tiers.BackupHoldup.Transaction, broker.PointerOf(Topic).Backup.Holdup);
+        Assert.Equal(BackupHoldup.Transaction, broker.PointerOf(Topic).Backup.Holdup);
         broker.Store.IsAway = true;
         Assert.Equal(ErrorCode.None, await PurgeAsync(client, before: 2));
     }
@@ -131,6 +192,12 @@ public sealed class BackupTests
                 CatalogIntervalMs = 3_600_000,
                 DeletionWaitMs = waitMs,
             }
+        );
+
+    private static Task UntilWrittenAsync(Client client, string value) =>
+        Until.TrueAsync(
+            async () => (await client.ProduceAsync(Topic, Batches.Of(value))).ErrorCode == ErrorCode.None,
+            $"the record {value}"
         );
 
     private static List<(long Start, long End)> CatalogedOffsets(TieredBroker broker, Guid topicId) =>

@@ -44,7 +44,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
 
         if (Backups is not null && SwitchedOff(wanted) is { Count: > 0 } switchedOff)
         {
-            foreach (var (topicId, refusal) in await Backups.OfTopicsAsync([.. switchedOff.Keys], timeoutMs: 0, context.Aborted).ConfigureAwait(false))
+            foreach (var (topicId, refusal) in await Backups.OfTopicsAsync([.. switchedOff.Keys], closes: false, timeoutMs: 0, context.Aborted).ConfigureAwait(false))
             {
                 outcomes[switchedOff[topicId]] = (ErrorCode.KafkaStorageError, refusal);
             }

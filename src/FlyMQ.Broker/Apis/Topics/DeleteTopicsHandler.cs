@@ -111,7 +111,7 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     /// <summary>Refuses the tiered topics whose records cannot be uploaded first, and takes them out of the list.</summary>
     private async ValueTask BackUpAsync(List<DeletableTopicResult> wanted, int timeoutMs, CancellationToken cancellation)
     {
-        var refusals = Backups is null ? [] : await Backups.OfTopicsAsync(wanted.ConvertAll(w => w.TopicId), timeoutMs, cancellation).ConfigureAwait(false);
+        var refusals = Backups is null ? [] : await Backups.OfTopicsAsync(wanted.ConvertAll(w => w.TopicId), closes: true, timeoutMs, cancellation).ConfigureAwait(false);
         foreach (var result in wanted.Where(w => refusals.ContainsKey(w.TopicId)))
         {
             (result.ErrorCode, result.ErrorMessage) = (ErrorCode.KafkaStorageError, refusals[result.TopicId]);
@@ -123,13 +123,14 @@ internal sealed class DeleteTopicsHandler(IMetadataQuorum metadata, AuditedChang
     private async ValueTask DeleteAsync(List<DeletableTopicResult> wanted, AuditOrigin by, CancellationToken cancellation)
     {
         var outcome = await changes.ProposeAsync(
-            new DeleteTopics(newId(), [.. wanted.Select(w => w.TopicId)]) { TrashAtMs = TrashClock?.Invoke() },
+            new DeleteTopics(newId(), [.. wanted.Select(w => w.TopicId)]) { TrashAtMs = TrashClock?.Invoke(), NeedsBackup = wanted.Exists(w => Backups?.IsDue(w.TopicId) == true) },
             [.. wanted.Select(w => TopicAuditEvents.Deleted(w.Name!, by))], cancellation).ConfigureAwait(false);
         for (var i = 0; i < wanted.Count; i++)
         {
             (wanted[i].ErrorCode, wanted[i].ErrorMessage) = outcome.OutcomeOf(i);
         }
 
+        await (Backups?.ReopenAsync(wanted.Where(w => w.ErrorCode != ErrorCode.None).Select(w => w.TopicId)) ?? Task.CompletedTask).ConfigureAwait(false);
         var version = metadata.Image.Version;
         foreach (var deleted in wanted.Where(w => w.ErrorCode == ErrorCode.None))
         {
