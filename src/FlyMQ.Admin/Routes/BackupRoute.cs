@@ -5,7 +5,9 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Tiering;
 using FlyMQ.Tiering.Backups;
+using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Admin.Routes;
 
@@ -27,7 +29,11 @@ internal static class BackupRoute
         var tiers = await call.Cluster.Backend.Broker.Backups.StartedAsync(call.Aborted);
         var waitMs = 2 * tiers.Parts.Options.DeletionWaitMs;
         var before = LastCommitOf(call, partitions);
-        var problems = await new Backup(tiers).RunAsync(partitions, waitMs, call.Aborted);
+        var problems = await new Backup(tiers) { Earlier = EarlierUploads.Required }.RunAsync(
+            partitions,
+            waitMs,
+            call.Aborted
+        );
         if (problems.Count > 0)
         {
             // Callers ask again after this error, so it needs progress.
@@ -46,7 +52,8 @@ internal static class BackupRoute
     /// <summary>
     /// The leaders would do that too. But they cannot tell a client their reason, and one would delete while another fails.
     /// </summary>
-    public static async Task BeforePurgeAsync(AdminCall call, Guid topicId, Dictionary<int, long> starts)
+    /// <returns>The time of a catalog that has the records. Null if there was no backup.</returns>
+    public static async Task<string?> BeforePurgeAsync(AdminCall call, Guid topicId, Dictionary<int, long> starts)
     {
         var problems = await call.Cluster.Backend.Broker.Backups.OfRecordsAsync(
             starts.ToDictionary(each => new TopicIdPartition(topicId, each.Key), each => new Offset(each.Value)),
@@ -58,10 +65,14 @@ internal static class BackupRoute
         {
             throw ApiException.Of(ErrorCode.KafkaStorageError, "", DeletionBackup.Refusal(problems.Values));
         }
+
+        var backups = call.Cluster.Backend.Broker.Backups;
+        return backups.IsDue(topicId) ? await LastTimeAsync(await backups.StartedAsync(call.Aborted)) : null;
     }
 
     /// <summary>Says how records that a topic loses now come back, without a full stop. Null if they do not.</summary>
-    public static string? WayBack(AdminCall call, TopicImage topic, bool isPurge)
+    /// <param name="at">The time to which a purge can be undone, if it is known.</param>
+    public static string? WayBack(AdminCall call, TopicImage topic, bool isPurge, string? at = null)
     {
         var options = TieringRoutes.OptionsOf(call);
         var hasHistory = MetadataVersions.Of(call.Image) >= MetadataVersions.Backups;
@@ -73,9 +84,35 @@ internal static class BackupRoute
         var which = DeletionBackup.IsDue(call.Image, topic, options)
             ? "The records are uploaded first, and"
             : "Only the records that are uploaded already";
-        var flags = (isPurge ? " --as NAME" : "") + (hasHistory ? " --at TIME" : "");
+        var flags = isPurge ? $" --as NAME --at {at ?? "TIME"}" : $" --id={KafkaUuid.ToText(topic.Id)}";
         return $"{which} stay in the bucket for {options.TrashMs / TimeSpan.MillisecondsPerHour} h. "
             + $"\"flymq-cli topics restore {topic.Name}{flags}\" brings them back";
+    }
+
+    private static async Task<string?> LastTimeAsync(NodeTiers tiers)
+    {
+        if (tiers.Parts.Image().Tiers?.Catalog is not { } catalog)
+        {
+            return null;
+        }
+
+        try
+        {
+            var listed = await tiers.Bucket.ListAsync(tiers.Bucket.Keys.Of(catalog), after: null);
+            if (listed.Objects is not [{ WrittenAt: var time }, ..])
+            {
+                return null;
+            }
+
+            // Some stores count whole seconds, and no catalog from after the purge may have the same time.
+            await tiers.Parts.PauseAsync(time.Millisecond == 0 ? 1000 : 1);
+            return CatalogHistory.TextOf(time.ToUnixTimeMilliseconds());
+        }
+        catch (ObjectStoreException e)
+        {
+            tiers.Parts.Events.Failed(TierWork.Check, e);
+            return null;
+        }
     }
 
     private static long LastCommitOf(AdminCall call, List<TopicIdPartition> partitions) =>

@@ -275,9 +275,10 @@ internal static class TopicRoutes
             p => p,
             p => Math.Max(starts[p], Math.Min(wanted[p], body.BeforeOffset ?? long.MaxValue))
         );
+        string? backedUpAt = null;
         if (!call.DryRun)
         {
-            await BackupRoute.BeforePurgeAsync(call, topic.Id, cuts);
+            backedUpAt = await BackupRoute.BeforePurgeAsync(call, topic.Id, cuts);
             cuts = await DeleteRecordsAsync(call, topic, cuts);
         }
 
@@ -288,7 +289,7 @@ internal static class TopicRoutes
         return new PurgeResult(call.DryRun, purged.Sum(p => p.NewStartOffset - p.OldStartOffset), purged)
         {
             Understood = Understood.Purge(before?.Describe(call.Now)),
-            WayBack = BackupRoute.WayBack(call, topic, isPurge: true) is { } wayBack ? $"{wayBack}." : null,
+            WayBack = BackupRoute.WayBack(call, topic, isPurge: true, backedUpAt) is { } wayBack ? $"{wayBack}." : null,
         };
     }
 

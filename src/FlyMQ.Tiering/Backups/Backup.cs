@@ -2,8 +2,21 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Backups;
+
+/// <summary>What a <see cref="Backup"/> does about earlier uploads that the bucket has lost.</summary>
+internal enum EarlierUploads
+{
+    Trusted,
+
+    /// <summary>The leaders upload again what their disks have.</summary>
+    Mended,
+
+    /// <summary>The same, and records that no disk has fail the backup.</summary>
+    Required,
+}
 
 /// <summary>
 /// One request to bring all records of some partitions into the bucket, so that a restore has them. Any node may make it.
@@ -24,6 +37,8 @@ internal sealed class Backup(NodeTiers tiers)
     /// <summary>An open transaction at or beyond a partition's offset here does not hold that partition up.</summary>
     public IReadOnlyDictionary<TopicIdPartition, Offset> NeededBelow { get; init; } =
         new Dictionary<TopicIdPartition, Offset>();
+
+    public EarlierUploads Earlier { get; init; }
 
     /// <summary>False if the topic is not tiered, or has <c>remote.log.copy.disable</c>.</summary>
     public static bool Covers(TopicImage? topic) =>
@@ -58,9 +73,18 @@ internal sealed class Backup(NodeTiers tiers)
             NoteRequest(partitions);
             await WaitAsync(TakeAnswers, endMs - (waitMs / 4), cancellation).ConfigureAwait(false);
             ExplainWaiting();
+            if (Earlier != EarlierUploads.Trusted && _uploaded.Count > 0)
+            {
+                endMs = await MendAsync(endMs, waitMs / 4, cancellation).ConfigureAwait(false);
+            }
+
             return _uploaded.Count == 0 || await TryCatalogAsync(endMs, cancellation).ConfigureAwait(false)
                 ? _problems
                 : FailAll(_uploaded, OfCatalog());
+        }
+        catch (ObjectStoreException e)
+        {
+            return FailAll(_uploaded, new BackupProblem($"The uploads cannot be checked. {e.Message}"));
         }
         catch (OperationCanceledException) when (_parts.Stopping.IsCancellationRequested)
         {
@@ -92,6 +116,27 @@ internal sealed class Backup(NodeTiers tiers)
         }
 
         return true;
+    }
+
+    /// <returns>The new end of the wait. The time of the comparison does not count, or a large topic would never pass.</returns>
+    private async Task<long> MendAsync(long endMs, long catalogMs, CancellationToken cancellation)
+    {
+        var (check, beganMs) = (new LossCheck(tiers) { Below = NeededBelow }, _parts.MonotonicMs());
+        await check.RunAsync(_uploaded, cancellation).ConfigureAwait(false);
+        endMs += _parts.MonotonicMs() - beganMs;
+        await WaitAsync(() => !_uploaded.Exists(IsMending), endMs - catalogMs, cancellation).ConfigureAwait(false);
+        foreach (var id in _uploaded)
+        {
+            if (check.KnownLossOf(id) is { } loss && (Earlier == EarlierUploads.Required || IsMending(id)))
+            {
+                _problems[id] = BackupProblem.Of(_parts.Image(), loss);
+            }
+        }
+
+        _uploaded.RemoveAll(_problems.ContainsKey);
+        return endMs;
+
+        bool IsMending(TopicIdPartition id) => check.KnownLossOf(id) is { Stage: not LossStage.Unmended };
     }
 
     // If nothing was waiting, the first catalog has all commits.

@@ -27,12 +27,20 @@ internal sealed record BackupProblem(string Sentence, BackupHoldup? Holdup = nul
         var sentence = holdup switch
         {
             BackupHoldup.Bucket => $"Node {leader} cannot upload {name} to the bucket. Its log says why.",
-            BackupHoldup.Transaction => $"{name} has an open transaction. See: flymq-cli transactions list",
+            BackupHoldup.Transaction => $"{name} has an open transaction (flymq-cli transactions list).",
             BackupHoldup.Replicas => $"{name} has too few replicas in sync to commit its last records.",
             BackupHoldup.Log => $"The log of {name} on node {leader} is damaged.",
             _ => $"Node {leader} is still uploading {name}.",
         };
         return new(sentence, holdup);
+    }
+
+    public static BackupProblem Of(ClusterImage image, TierLoss loss)
+    {
+        var lacks = $"The bucket has lost records of {image.TopicOrNull(loss.Id.TopicId)?.Name}-{loss.Id.Partition}";
+        return loss.Stage == LossStage.Unmended
+            ? new($"{lacks} that its leader lacks too (flymq-cli tiering status).")
+            : new($"{lacks}, and its leader is still mending that.", BackupHoldup.None);
     }
 
     /// <summary>The first few reasons, and faults before uploads that are under way.</summary>

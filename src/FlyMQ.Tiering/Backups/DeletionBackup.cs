@@ -2,6 +2,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Backups;
 
@@ -21,39 +22,55 @@ internal sealed class DeletionBackup(NodeTiers tiers)
 
     /// <param name="timeoutMs">The client's.</param>
     /// <returns>The topics that must not be deleted, each with its <see cref="Refusal"/>.</returns>
-    public async Task<Dictionary<Guid, string>> OfTopicsAsync(
+    public Task<Dictionary<Guid, string>> OfTopicsAsync(
         IEnumerable<Guid> topicIds,
         int timeoutMs,
         CancellationToken cancellation
-    )
-    {
-        var partitions = Backup.PartitionsOf(topicIds.Where(IsDue).Select(id => _parts.Image().TopicOrNull(id)));
-        var problems = await RunAsync(new Backup(tiers), partitions, timeoutMs, cancellation).ConfigureAwait(false);
-        return problems
-            .GroupBy(each => each.Key.TopicId, each => each.Value)
-            .ToDictionary(topic => topic.Key, topic => Refusal(topic));
-    }
+    ) =>
+        OfTopicsAsync(
+            new Backup(tiers) { Earlier = EarlierUploads.Mended },
+            topicIds,
+            WaitMsOf(timeoutMs),
+            cancellation
+        );
 
-    /// <summary>As <see cref="OfTopicsAsync"/>, but the topics take no records from before the backup, unless it fails.</summary>
+    /// <summary>
+    /// The same, and then a second backup during which the topics take no records. They stay closed unless it fails. So
+    /// producers notice neither a large backlog nor the usual reasons of a refusal.
+    /// </summary>
     public async Task<Dictionary<Guid, string>> OfClosedTopicsAsync(
-        IEnumerable<Guid> topicIds,
+        IReadOnlyList<Guid> topicIds,
         int timeoutMs,
         CancellationToken cancellation
     )
     {
-        List<Guid> due = [.. topicIds.Where(IsDue)];
+        var (waitMs, beganMs) = (WaitMsOf(timeoutMs), _parts.MonotonicMs());
+        var refusals = await OfTopicsAsync(topicIds, timeoutMs, cancellation).ConfigureAwait(false);
+        List<Guid> due = [.. topicIds.Where(id => IsDue(id) && !refusals.ContainsKey(id))];
+        if (due.Count == 0)
+        {
+            return refusals;
+        }
+
+        if (
+            !(
+                await _parts
+                    .ProposeAsync(new CloseTopics(_parts.NewId(), [.. due], IsClosed: true))
+                    .ConfigureAwait(false)
+            ).IsOk
+        )
+        {
+            due.ForEach(id => refusals[id] = Refusal([BackupProblem.NoQuorum]));
+            return refusals;
+        }
+
         var reopened = due;
         try
         {
-            var closed = await _parts
-                .ProposeAsync(new CloseTopics(_parts.NewId(), [.. due], IsClosed: true))
-                .ConfigureAwait(false);
-            var refusals = closed.IsOk
-                ? await OfTopicsAsync(due, timeoutMs, cancellation).ConfigureAwait(false)
-                : due.ToDictionary(id => id, _ => Refusal([BackupProblem.NoQuorum]));
-            // Without a quorum the client would only wait once more.
-            reopened = closed.IsOk ? [.. refusals.Keys] : [];
-            return refusals;
+            var leftMs = Math.Max(waitMs / 4, beganMs + waitMs - _parts.MonotonicMs());
+            var late = await OfTopicsAsync(new Backup(tiers), due, leftMs, cancellation).ConfigureAwait(false);
+            reopened = [.. late.Keys];
+            return refusals.Concat(late).ToDictionary();
         }
         finally
         {
@@ -70,14 +87,60 @@ internal sealed class DeletionBackup(NodeTiers tiers)
     /// <param name="starts">The records below these offsets are to go.</param>
     /// <param name="timeoutMs">The client's.</param>
     /// <returns>The partitions in which nothing must be deleted.</returns>
-    public Task<IReadOnlyDictionary<TopicIdPartition, BackupProblem>> OfRecordsAsync(
+    public async Task<IReadOnlyDictionary<TopicIdPartition, BackupProblem>> OfRecordsAsync(
         IReadOnlyDictionary<TopicIdPartition, Offset> starts,
         int timeoutMs,
         CancellationToken cancellation
     )
     {
-        List<TopicIdPartition> unsaved = [.. starts.Keys.Where(id => IsDue(id.TopicId) && !IsSaved(id, starts[id]))];
-        return RunAsync(new Backup(tiers) { NeededBelow = starts }, unsaved, timeoutMs, cancellation);
+        List<TopicIdPartition> due =
+        [
+            .. starts.Keys.Where(id => IsDue(id.TopicId) && starts[id] > _parts.Image().PointerOrNull(id)?.Start),
+        ];
+        var saved = await WholeAmongAsync(due.FindAll(id => IsSaved(id, starts[id])), starts, cancellation)
+            .ConfigureAwait(false);
+        var backup = new Backup(tiers) { NeededBelow = starts, Earlier = EarlierUploads.Mended };
+        return await RunAsync(backup, [.. due.Except(saved)], WaitMsOf(timeoutMs), cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<List<TopicIdPartition>> WholeAmongAsync(
+        List<TopicIdPartition> saved,
+        IReadOnlyDictionary<TopicIdPartition, Offset> starts,
+        CancellationToken cancellation
+    )
+    {
+        var check = new LossCheck(tiers) { Below = starts };
+        try
+        {
+            await (saved.Count == 0 ? Task.CompletedTask : check.RunAsync(saved, cancellation)).ConfigureAwait(false);
+            return saved.FindAll(id => check.KnownLossOf(id) is null);
+        }
+        catch (ObjectStoreException e)
+        {
+            _parts.Events.Failed(TierWork.Check, e);
+            return [];
+        }
+    }
+
+    private async Task<Dictionary<Guid, string>> OfTopicsAsync(
+        Backup backup,
+        IEnumerable<Guid> topicIds,
+        long waitMs,
+        CancellationToken cancellation
+    )
+    {
+        var partitions = Backup.PartitionsOf(topicIds.Where(IsDue).Select(id => _parts.Image().TopicOrNull(id)));
+        var problems = await RunAsync(backup, partitions, waitMs, cancellation).ConfigureAwait(false);
+        return problems
+            .GroupBy(each => each.Key.TopicId, each => each.Value)
+            .ToDictionary(topic => topic.Key, topic => Refusal(topic));
+    }
+
+    // The client should hear the reason before it gives up. One that waits for nothing still needs the backup.
+    private long WaitMsOf(int timeoutMs)
+    {
+        var longestMs = _parts.Options.DeletionWaitMs;
+        return timeoutMs > 0 ? Math.Clamp(timeoutMs * 3L / 4, longestMs / 4, longestMs) : longestMs;
     }
 
     private bool IsDue(Guid topicId)
@@ -90,7 +153,6 @@ internal sealed class DeletionBackup(NodeTiers tiers)
     {
         var image = _parts.Image();
         return image.PointerOrNull(id) is not { } pointer
-            || below <= pointer.Start
             || (below <= pointer.End && pointer.Revision <= image.Tiers!.Catalog?.Version)
             || below <= tiers.LogOrNull(id)?.LocalRetention.SavedBelow;
     }
@@ -98,7 +160,7 @@ internal sealed class DeletionBackup(NodeTiers tiers)
     private async Task<IReadOnlyDictionary<TopicIdPartition, BackupProblem>> RunAsync(
         Backup backup,
         List<TopicIdPartition> partitions,
-        int timeoutMs,
+        long waitMs,
         CancellationToken cancellation
     )
     {
@@ -107,9 +169,6 @@ internal sealed class DeletionBackup(NodeTiers tiers)
             return new Dictionary<TopicIdPartition, BackupProblem>();
         }
 
-        // The client should hear the reason before it gives up. One that waits for nothing still needs the backup.
-        var longestMs = _parts.Options.DeletionWaitMs;
-        var waitMs = timeoutMs > 0 ? Math.Clamp(timeoutMs * 3L / 4, longestMs / 4, longestMs) : longestMs;
         var problems = await backup.RunAsync(partitions, waitMs, cancellation).ConfigureAwait(false);
         if (problems.Count > 0)
         {

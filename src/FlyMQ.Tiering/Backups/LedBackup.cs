@@ -72,9 +72,11 @@ internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
         return holdup == pointer.Backup.Holdup ? null : new BackupReport(id, epoch, DoneFor: 0, holdup);
     }
 
-    // A closed partition has acknowledged all that it ever will only at its end, and once it does refuse records.
+    // A mirror's open transaction lasts as long as the mirror is paused, and the source has its records. A closed partition
+    // has acknowledged all that it ever will only at its end, and once it does refuse records.
     private Offset? GoalOrNull(BackupState state, ReadView view) =>
-        !state.IsClosed ? Offset.Max(view.HighWatermark, view.EpochStartOffset)
+        log.Partition.Mirror is not null && view.HighWatermark >= view.EpochStartOffset ? view.LastStableOffset
+        : !state.IsClosed ? Offset.Max(view.HighWatermark, view.EpochStartOffset)
         : view.Tier?.Bounds.ClosedAt == state.ClosedAt ? log.Partition.Log.EndOffset
         : null;
 }

@@ -3,6 +3,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Mending;
 
 namespace FlyMQ.Tiering.Restoring;
 
@@ -121,6 +122,7 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
                 }
 
                 await ForgetAsync().ConfigureAwait(false);
+                await ReportLossesAsync([.. piece.Where((_, place) => failures[place] > 0)]).ConfigureAwait(false);
             }
 
             await ForgetAsync().ConfigureAwait(false);
@@ -129,6 +131,15 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
         catch (ObjectStoreException e)
         {
             OnOutage(e);
+        }
+    }
+
+    // What the source lacks is never copied, until it is mended or given up.
+    private async Task ReportLossesAsync(TopicIdPartition[] failed)
+    {
+        if (failed.Length > 0 && MetadataVersions.Of(_parts.Image()) >= MetadataVersions.Backups)
+        {
+            await FailuresOfAsync(() => new LossCheck(tiers).RunAsync(failed, _parts.Stopping)).ConfigureAwait(false);
         }
     }
 

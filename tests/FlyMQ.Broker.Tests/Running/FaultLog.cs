@@ -10,6 +10,9 @@ internal sealed class FaultLog : ILoggerFactory, ILogger
 
     public void Add(string fault) => _faults.Enqueue(fault);
 
+    /// <summary>Removes the oldest fault, which a test has caused.</summary>
+    public string? Take() => _faults.TryDequeue(out var fault) ? fault : null;
+
     public void RequireNone()
     {
         if (!_faults.IsEmpty)

@@ -82,6 +82,9 @@ public class TestBroker : IAsyncLifetime
         await _broker.StartAsync(CancellationToken.None);
     }
 
+    /// <inheritdoc cref="FaultLog.Take"/>
+    public string? TakeFault() => _faults.Take();
+
     public virtual async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

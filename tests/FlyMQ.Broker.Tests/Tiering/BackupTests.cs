@@ -7,6 +7,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Tiering.Backups;
 using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Broker.Tests.Tiering;
@@ -78,7 +79,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public async Task A_deletion_refuses_the_next_write_of_an_open_transaction_and_waits_for_its_end()
+    public async Task An_open_transaction_goes_on_while_a_deletion_waits_for_it_and_has_to_abort_in_a_closed_topic()
     {
         await using var broker = await StartAsync();
         await using var client = await broker.ConnectAsync();
@@ -86,18 +87,64 @@ public sealed class BackupTests
         var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
         var producer = await new WireProducer(writer, "writer", true).InitAsync();
         Assert.Equal(ErrorCode.None, await producer.ProduceAsync(Topic, "open"));
-        await writer.AppendAsync(Topic, Batches.Of("behind it"));
 
         var deletion = DeleteAsync(client, "topic");
         await TieredBroker.UntilAsync(
             () => broker.PointerOf(Topic).Backup.Holdup == BackupHoldup.Transaction,
             "the holdup"
         );
+        Assert.Equal(ErrorCode.None, await producer.ProduceAsync(Topic, "meanwhile"));
+        await broker.Metadata.ProposeAsync(new CloseTopics(Guid.NewGuid(), [id], IsClosed: true));
+        await TieredBroker.UntilAsync(() => broker.PartitionOf(Topic).View.Tier!.Bounds.ClosedAt != 0, "the leader");
         Assert.Equal(ErrorCode.InvalidTxnState, await producer.ProduceAsync(Topic, "late"));
         await producer.EndAsync(commits: false);
 
         Assert.Equal(ErrorCode.None, (await deletion).Error);
-        Assert.InRange(broker.Metadata.Image.Tiers!.Trash.Find(id)!.Topic.Pointers[0].End.Value, 2, 3);
+        Assert.Equal(3, broker.Metadata.Image.Tiers!.Trash.Find(id)!.Topic.Pointers[0].End.Value);
+    }
+
+    [Theory]
+    [MemberData(nameof(Deletions))]
+    public async Task A_deletion_uploads_again_what_the_bucket_has_lost(string what)
+    {
+        await using var broker = await StartAsync();
+        await using var client = await broker.ConnectAsync();
+        var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
+        var batch = Batches.Of("first", "second");
+        await client.AppendAsync(Topic, batch);
+        Assert.Empty(await BackUpAsync(broker, id));
+        broker.Store.Objects.TryRemove(Assert.Single(DataOf(broker, id)), out _);
+
+        Assert.Equal(ErrorCode.None, (await DeleteAsync(client, what)).Error);
+
+        Assert.Equal(batch[16..], broker.Store.Objects[Assert.Single(DataOf(broker, id))][16..]);
+        RequireLoggedLoss(broker);
+    }
+
+    [Fact]
+    public async Task A_backup_fills_an_emptied_bucket_again_and_fails_for_records_that_no_disk_has()
+    {
+        await using var broker = await TieredBroker.StartAsync(options => options with { DeletionWaitMs = 120_000 });
+        await using var client = await broker.ConnectAsync();
+        var id = await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
+        var batch = Batches.Of("first");
+        await client.AppendAsync(Topic, batch);
+        Assert.Empty(await BackUpAsync(broker, id));
+
+        broker.ObjectsOf(id).ToList().ForEach(key => broker.Store.Objects.TryRemove(key, out _));
+        Assert.Empty(await BackUpAsync(broker, id));
+        var data = Assert.Single(DataOf(broker, id));
+        Assert.Equal(batch[16..], broker.Store.Objects[data][16..]);
+
+        await broker.TierAsync(client, Topic);
+        broker.Store.Objects.TryRemove(data, out _);
+        Assert.StartsWith(
+            "The bucket has lost records of orders-0 that",
+            Assert.Single(await BackUpAsync(broker, id)).Sentence,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(ErrorCode.None, (await DeleteAsync(client, "topic")).Error);
+        RequireLoggedLoss(broker);
     }
 
     [Fact]
@@ -117,7 +164,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public async Task A_purge_needs_neither_the_bucket_for_what_a_catalog_has_nor_the_end_of_a_later_transaction()
+    public async Task A_purge_needs_neither_a_backup_for_what_a_catalog_has_nor_the_end_of_a_later_transaction()
     {
         await using var broker = await StartAsync();
         await using var client = await broker.ConnectAsync();
@@ -129,8 +176,9 @@ public sealed class BackupTests
         Assert.Equal(ErrorCode.None, await PurgeAsync(client, before: 1));
         Assert.Contains((0, 2), CatalogedOffsets(broker, id));
         Assert.Equal(BackupHoldup.Transaction, broker.PointerOf(Topic).Backup.Holdup);
-        broker.Store.IsAway = true;
+        var askedAt = broker.PointerOf(Topic).Backup.AskedAt;
         Assert.Equal(ErrorCode.None, await PurgeAsync(client, before: 2));
+        Assert.Equal(askedAt, broker.PointerOf(Topic).Backup.AskedAt);
     }
 
     [Fact]
@@ -193,6 +241,25 @@ public sealed class BackupTests
                 DeletionWaitMs = waitMs,
             }
         );
+
+    // The requester and the leader may both find it.
+    private static void RequireLoggedLoss(TieredBroker broker)
+    {
+        var fault = broker.TakeFault();
+        do
+        {
+            Assert.StartsWith("The bucket has lost objects of orders-0", fault, StringComparison.Ordinal);
+        } while ((fault = broker.TakeFault()) is not null);
+    }
+
+    private static IEnumerable<string> DataOf(TieredBroker broker, Guid topicId) =>
+        broker.ObjectsOf(topicId).Where(key => key.EndsWith(".data", StringComparison.Ordinal));
+
+    private static async Task<IEnumerable<BackupProblem>> BackUpAsync(TieredBroker broker, Guid topicId)
+    {
+        var backup = new Backup(broker.Broker.Tiering!.Tiers) { Earlier = EarlierUploads.Required };
+        return (await backup.RunAsync([new(topicId, 0)], waitMs: 120_000, default)).Values;
+    }
 
     private static Task UntilWrittenAsync(Client client, string value) =>
         Until.TrueAsync(
