@@ -31,6 +31,8 @@ internal sealed class TieredLog : IRemoteLog
     private volatile TierPointer? _cataloged;
     private volatile CleaningFigures _cleaning = new();
 
+    private long _sourceStart;
+
     // The oldest pointer that waits for a catalog. A busy partition's newest always would.
     private TierPointer _uncataloged;
 
@@ -98,6 +100,11 @@ internal sealed class TieredLog : IRemoteLog
             };
         }
     }
+
+    /// <summary>A mirror's source has deleted the records below it, and a hold keeps them here.</summary>
+    public Offset SourceStart => new(Volatile.Read(ref _sourceStart));
+
+    public void NoteSourceStart(Offset start) => Volatile.Write(ref _sourceStart, start.Value);
 
     public void ChangeFigures(Func<CleaningFigures, CleaningFigures> change)
     {

@@ -182,6 +182,13 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
 
         var view = Partition.View;
         var start = Offset.Min(_sourceStart, view.HighWatermark);
+        if (Partition.Remote is TieredLog { Pointer.Hold: not null } held)
+        {
+            held.NoteSourceStart(start);
+            _deletion = null;
+            return start > view.LogStartOffset;
+        }
+
         _deletion = start > view.LogStartOffset ? DeleteBelowAsync(start) : null;
         return Offset.Min(_sourceStart, _end) > view.LogStartOffset;
     }

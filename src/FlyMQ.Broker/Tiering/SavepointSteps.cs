@@ -94,13 +94,15 @@ internal sealed class SavepointSteps(
             where partition.Remote is not null || partition.Topic == TopicNames.ConsumerOffsets
             let view = partition.View
             where view.IsLeader && view.HighWatermark >= view.EpochStartOffset
-            select new SavedEnd(partition.Id, view.LeaderEpoch, view.HighWatermark)
+            // A restored mirror copies its open transactions again, so they must not count as aborted.
+            let end = partition.Mirror is null ? view.HighWatermark : view.LastStableOffset
+            select new SavedEnd(partition.Id, view.LeaderEpoch, end)
             {
                 UploadsLate = partition.Remote is TieredLog { Config: { Uploads: false } or { DelaysUploads: true } },
                 Undecided =
                 [
                     .. from open in partition.OpenTransactions()
-                    where open.FirstOffset < view.HighWatermark
+                    where open.FirstOffset < end
                     select new UndecidedTransaction(open.ProducerId, open.FirstOffset),
                 ],
             },

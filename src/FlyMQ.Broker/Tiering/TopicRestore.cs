@@ -49,7 +49,9 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         using var origin = await RestoreOrigin.OpenAsync(metadata, settings, From, cancellation).ConfigureAwait(false);
         var (history, latest) = (origin.History, origin.Latest);
         var chosen = Wish.AtMs is { } atMs
-            ? await history.AtAsync(atMs, image => FindOrNull(image) is { } found ? [found] : []).ConfigureAwait(false)
+            ? await history
+                .AtAsync(atMs, image => FindOrNull(image, latest.Image) is { } found ? [found] : [])
+                .ConfigureAwait(false)
             : latest;
         var source = Find(chosen, latest, notes);
         var (configs, rules, knowsInherited) = SettingsOf(
@@ -193,10 +195,13 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
     }
 
     // Clients create a deleted topic again within moments, so the trash comes before a topic that is not tiered.
-    private TopicImage? FindOrNull(ClusterImage source)
+    private TopicImage? FindOrNull(ClusterImage source, ClusterImage latest)
     {
         TopicImage[] live =
-            source.TopicOrNull(Name) is { Pointers.IsEmpty: false } tiered && !PrefersDeleted ? [tiered] : [];
+            source.TopicOrNull(Name) is { Pointers.IsEmpty: false } tiered
+            && !(PrefersDeleted && latest.TopicOrNull(tiered.Id) is not null)
+                ? [tiered]
+                : [];
         var deleted = (source.Tiers?.Trash.Topics ?? [])
             .Select(entry => entry.Topic)
             .Where(topic => topic.Name == Name);
@@ -209,7 +214,16 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
         var earlier = Wish.AtMs is null ? " --at TIME restores an earlier state." : "";
         var which =
             $"{(PrefersDeleted ? "deleted " : "")}topic {Name}{(TopicId is { } id ? $" with the id {KafkaUuid.ToText(id)}" : "")}";
-        var source = FindOrNull(chosen.Image)
+        var source = FindOrNull(chosen.Image, latest.Image);
+        // A topic that lived between two catalogs is in none of them but for the trash.
+        var others = (
+            from entry in latest.Image.Tiers?.Trash.Topics ?? []
+            where TopicId is null && entry.Topic.Name == Name && entry.Topic.Id != source?.Id
+            select $"Another topic {Name} was deleted at {CatalogHistory.TextOf(entry.DeletedAtMs)}. "
+                + $"--id={KafkaUuid.ToText(entry.Topic.Id)} restores that one."
+        ).ToList();
+        earlier += source is null && others is [.., var last] ? $" {last}" : "";
+        source = source
             ?? throw (
                 chosen.Image.TopicOrNull(Name) is { Pointers.IsEmpty: true }
                     ? Bad($"The topic {Name} is not tiered{when}, so the bucket has none of its records.{earlier}")
@@ -226,12 +240,7 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
             );
         }
 
-        notes.AddRange(
-            from entry in chosen.Image.Tiers?.Trash.Topics ?? []
-            where TopicId is null && entry.Topic.Name == Name && entry.Topic.Id != source.Id
-            select $"Another topic {Name} was deleted at {CatalogHistory.TextOf(entry.DeletedAtMs)}. "
-                + $"--id={KafkaUuid.ToText(entry.Topic.Id)} restores that one."
-        );
+        notes.AddRange(others);
         if (Wish.AtMs is null && source.Pointers.Any(pointer => pointer is { HasRecords: false, Start.Value: > 0 }))
         {
             notes.Add($"Records of {Name} have been deleted.{earlier}");

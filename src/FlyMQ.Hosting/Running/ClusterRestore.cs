@@ -110,7 +110,7 @@ internal sealed class ClusterRestore
                 chosen.Content.SealedUsers,
                 options.Tiering.CatalogSecret
             ),
-            Groups = new RestoredGroups(chosen.Image, await plan.GroupsAsync(wish)),
+            Groups = new RestoredGroups(chosen.Image, plan.Groups),
             Points = await plan.DescribeAsync(topic =>
                 HeldRules.Of(configs, preview, preview.Topics[topic.Name], nowMs)
             ),

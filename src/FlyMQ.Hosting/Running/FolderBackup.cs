@@ -47,7 +47,7 @@ internal static class FolderBackup
         !File.Exists(Path.Combine(source, "log-checkpoint"))
             ? $"{source} is no data folder that this user can read. Run this as the broker's user, with its --data_dir or --config."
         : options.Cluster.Nodes.Count > 1 || File.Exists(Path.Combine(source, MergedTrails.AdminUrlFile))
-            ? $"{source} belongs to a node of a cluster. Stop all nodes, and copy their folders with cp -a."
+            ? $"{source} belongs to a node of a cluster. Back that up into a bucket with flymq-cli backup now. Or stop all nodes, and copy their folders with cp -a."
         : !File.Exists(Path.Combine(source, "metadata", "raft.log"))
             ? $"{source} has no metadata in this version's format. Stop the broker, and copy the folder with cp -a."
         : null;

@@ -49,14 +49,18 @@ internal sealed class HoldUpkeep(NodeTiers tiers)
             // The operator agrees to all that may go, also while the clock is in doubt.
             var nowMs = TimeOfDay.Of(_parts.Time).LatestMs;
             var rules = new HeldRules(log.Partition.Log.Config, StopsCompaction(log, _parts), nowMs);
-            if (rules.KeepAll || pointer.Start >= hold.End)
+            if ((rules.KeepAll && log.Partition.Mirror is null) || pointer.Start >= hold.End)
             {
                 changes.Add(new HoldChange(log.Partition.Id, Records: null));
                 continue;
             }
 
             var counted = _counts[log] = Count(log, pointer, rules, former.GetValueOrDefault(log));
-            if (counted.Records is { } count && count != hold.Records)
+            if (
+                counted.Records is { } expired
+                && Math.Max(expired, log.SourceStart - pointer.Start) is var count
+                && count != hold.Records
+            )
             {
                 changes.Add(new HoldChange(log.Partition.Id, count));
             }

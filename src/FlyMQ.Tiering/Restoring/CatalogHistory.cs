@@ -60,6 +60,23 @@ internal sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
         return new CatalogHistory(bucket, listed);
     }
 
+    /// <summary>
+    /// The last catalog at or before a time; −1 if there is none. Where the store's clock has jumped, it is the first one with
+    /// which the most stamps agree. Pure.
+    /// </summary>
+    public static int PlaceAt(IReadOnlyList<ListedCatalog> catalogs, long atMs)
+    {
+        var (best, bestVotes, votes) = (-1, int.MinValue, 0);
+        foreach (var (place, catalog) in catalogs.Index())
+        {
+            var isBefore = catalog.WrittenAtMs <= atMs;
+            votes += isBefore ? 1 : -1;
+            (best, bestVotes) = isBefore && votes > bestVotes ? (place, votes) : (best, bestVotes);
+        }
+
+        return best;
+    }
+
     /// <summary>Stands for the running cluster's image, which comes after all its catalogs.</summary>
     public LoadedCatalog Live(ClusterImage image, long nowMs) =>
         new(listed.Count, nowMs, new(image, [], Savepoint.None));
@@ -69,7 +86,7 @@ internal sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
     /// <summary>The last catalog at or before a time, or shortly before that one if it does not know where some topics ended.</summary>
     public async Task<LoadedCatalog> AtAsync(long atMs, Func<ClusterImage, IEnumerable<TopicImage>> topicsOf)
     {
-        var place = listed.FindLastIndex(each => each.WrittenAtMs <= atMs);
+        var place = PlaceAt(listed, atMs);
         if (place < 0)
         {
             throw new RestoreException(

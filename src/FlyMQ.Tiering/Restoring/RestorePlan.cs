@@ -43,6 +43,9 @@ internal sealed class RestorePlan(
     /// <summary>The image version of the oldest catalog whose objects it may use.</summary>
     public long OldestVersion { get; private set; } = chosen.Image.Version;
 
+    /// <summary>The groups of each partition of <c>__consumer_offsets</c>, as far as their output is there.</summary>
+    public Dictionary<int, ImmutableArray<SavedGroup>> Groups { get; private set; } = [];
+
     public bool WritesObjects => _logs.Values.Any(log => log.IsRewritten);
 
     /// <summary>Reads the bucket, and changes nothing.</summary>
@@ -69,6 +72,12 @@ internal sealed class RestorePlan(
         )
         {
             await GoBackAsync(groupsTopic).ConfigureAwait(false);
+        }
+
+        if (groupsTopic is not null)
+        {
+            Groups = await SavedOffsets.ReadAsync(history, wish.AtMs is null ? null : chosen).ConfigureAwait(false);
+            await (Consistent is { } point ? RewindAsync(point) : Task.CompletedTask).ConfigureAwait(false);
         }
     }
 
@@ -97,34 +106,6 @@ internal sealed class RestorePlan(
             })
             .ConfigureAwait(false);
         return points.ToLookup(each => each.Name, each => each.Point, StringComparer.Ordinal);
-    }
-
-    /// <summary>The groups of each partition of <c>__consumer_offsets</c>, as far as their output is there.</summary>
-    public async Task<Dictionary<int, ImmutableArray<SavedGroup>>> GroupsAsync(RestoreWish wish)
-    {
-        var groups = await SavedOffsets.ReadAsync(history, wish.AtMs is null ? null : chosen).ConfigureAwait(false);
-        if (Consistent is not { } point)
-        {
-            return groups;
-        }
-
-        var earlier = await SavedOffsets.ReadAsync(history, point).ConfigureAwait(false);
-        var rewound = SavedOffsets.Rewind(groups, earlier, id => _logs.GetValueOrDefault(id)?.Start ?? Offset.Zero);
-        if (!OffsetsIn(rewound).SequenceEqual(OffsetsIn(groups)))
-        {
-            history.Notes.Add(
-                $"Groups go back to {TextOf(point.WrittenAtMs)}, because the output of their later work may be missing. "
-                    + "With --all-records they keep their later offsets."
-            );
-        }
-
-        return rewound;
-
-        static IEnumerable<long> OffsetsIn(Dictionary<int, ImmutableArray<SavedGroup>> shards) =>
-            from shard in shards
-            from each in shard.Value
-            from saved in each.Offsets
-            select saved.Offset;
     }
 
     /// <summary>Writes the objects of the partitions that end at a savepoint.</summary>
@@ -167,6 +148,15 @@ internal sealed class RestorePlan(
 
         return results;
     }
+
+    private static bool Continues(RestoredLog log, LoadedCatalog catalog) =>
+        log.Pointer.Continues(catalog.Image.PointerOrNull(log.Id));
+
+    private static bool Reaches(RestoredLog log, LoadedCatalog catalog) =>
+        !Continues(log, catalog) || (catalog.EndOf(log.Id) is { } saved && (saved.UploadsLate || saved.End <= log.End));
+
+    private static Offset UndecidedFrom(SavedEnd saved) =>
+        saved.Undecided.Select(open => open.FirstOffset).Aggregate(saved.End, Offset.Min);
 
     private string NameOf(TopicIdPartition id) => $"{chosen.TopicOrNull(id.TopicId)!.Name}-{id.Partition}";
 
@@ -286,7 +276,12 @@ internal sealed class RestorePlan(
         }
 
         Consistent = found;
-        await CutAsync(found).ConfigureAwait(false);
+        if (found.Place != chosen.Place || _cutAtMs.Count == 0)
+        {
+            await CutAsync(found, [.. _logs.Values]).ConfigureAwait(false);
+            await CutLaterAsync(found, place).ConfigureAwait(false);
+        }
+
         if (_leftOut.Count > 0)
         {
             var cause = laggard is null ? "" : $", because the bucket has no more of {NameOf(laggard.Id)}";
@@ -302,56 +297,166 @@ internal sealed class RestorePlan(
         bool IsWhole(LoadedCatalog catalog) =>
             catalog.Content.Savepoint is { IsBetweenCommits: true, Groups: var groups }
             && !(groupsTopic is not null && groups.Length < catalog.Image.TopicOrNull(groupsTopic)?.Partitions.Length);
-
-        static bool Reaches(RestoredLog log, LoadedCatalog catalog) =>
-            !log.Pointer.Continues(catalog.Image.PointerOrNull(log.Id))
-            || (catalog.EndOf(log.Id) is { } saved && (saved.UploadsLate || saved.End <= log.End));
     }
 
-    private async Task CutAsync(LoadedCatalog point)
+    /// <summary>Takes the partitions that a savepoint covers back to it, if they have later transactions.</summary>
+    private async Task CutAsync(LoadedCatalog point, List<RestoredLog> logs)
     {
-        if (point.Place == chosen.Place && _cutAtMs.Count > 0)
-        {
-            return;
-        }
-
         // The later manifest may have lost records to a compaction that the cut takes back, so the point's is used.
         TopicIdPartition[] cut =
         [
-            .. from log in _logs.Values
-            let saved = log.Pointer.Continues(point.Image.PointerOrNull(log.Id)) ? point.EndOf(log.Id) : null
-            where
-                saved is not null
-                && log.HasTransactionsFrom(
-                    saved.Undecided.Select(open => open.FirstOffset).Aggregate(saved.End, Offset.Min)
-                )
+            .. from log in logs
+            let saved = Continues(log, point) ? point.EndOf(log.Id) : null
+            where saved is not null && log.HasTransactionsFrom(UndecidedFrom(saved))
             select log.Id,
         ];
         foreach (var log in (await GatherAsync(point, cut, isCut: true).ConfigureAwait(false)).Values)
         {
-            var whole = _logs[log.Id];
-            log.DeleteBefore(whole.Start);
-            _logs[log.Id] = log;
-            NoteCut(log, whole.End);
+            Replace(log);
         }
+    }
 
-        // All transactions of a partition that is younger than the point came after it.
-        foreach (var log in _logs.Values.Where(log => IsYounger(log.Id) && log.HasTransactionsFrom(Offset.Zero)))
+    /// <summary>Cuts the partitions with transactions that were made, restored, tiered or adopted after a savepoint.</summary>
+    /// <param name="place">Of the last catalog that may serve.</param>
+    private async Task CutLaterAsync(LoadedCatalog point, int place)
+    {
+        var later = _logs.Values.Where(log => !Continues(log, point) && log.HasTransactionsFrom(Offset.Zero)).ToList();
+        var younger = later.FindAll(log => point.Image.PartitionOrNull(log.Id) is null);
+        var older = later.Except(younger).ToList();
+        foreach (var (log, first) in await FirstCatalogsAsync(younger, point).ConfigureAwait(false))
         {
-            var end = log.End;
-            log.CutAt(log.Start, []);
-            NoteCut(log, end);
-        }
-
-        bool IsYounger(TopicIdPartition id) =>
-            point.Image.PartitionOrNull(id) is null && RestoredTopicIds.VersionOf(id.TopicId) == 0;
-
-        void NoteCut(RestoredLog log, Offset formerEnd)
-        {
-            if (formerEnd > log.End)
+            // All its transactions came after the point, but for those that a restore has brought.
+            var pointer = first.Image.PointerOrNull(log.Id)!;
+            if (RestoredTopicIds.VersionOf(log.Id.TopicId) == 0 || pointer.Manifest is null)
             {
-                _leftOut[log.Id] = formerEnd - log.End;
+                var end = log.End;
+                log.CutAt(log.Start, []);
+                NoteCut(log, end);
             }
+            else if (pointer.HasInheritedManifest)
+            {
+                Replace((await GatherAsync(first, [log.Id], isCut: false).ConfigureAwait(false))[log.Id]);
+            }
+            else
+            {
+                older.Add(log);
+            }
+        }
+
+        if (older.Count == 0)
+        {
+            return;
+        }
+
+        var own = await history
+            .FindAsync(place, step: -1, each => each.Place <= point.Place || Serves(each))
+            .ConfigureAwait(false);
+        await (own?.Place > point.Place ? CutAsync(own, older) : Task.CompletedTask).ConfigureAwait(false);
+        history.Notes.Add(
+            $"The savepoint of {TextOf(point.WrittenAtMs)} is from before {NameOf(older[0].Id)} "
+                + $"{(older.Count > 1 ? $"and {older.Count - 1} more partitions were" : "was")} tiered. "
+                + (own?.Place > point.Place ? "A transaction that also wrote to other topics" : "A transaction there")
+                + " may come back in part."
+        );
+
+        bool Serves(LoadedCatalog catalog) =>
+            catalog.Content.Savepoint.IsBetweenCommits
+            && older.TrueForAll(log => Continues(log, catalog) && Reaches(log, catalog));
+    }
+
+    /// <summary>Takes the groups back to a savepoint. Input that they have read since comes back, even if it was deleted.</summary>
+    private async Task RewindAsync(LoadedCatalog point)
+    {
+        var earlier = await SavedOffsets.ReadAsync(history, point).ConfigureAwait(false);
+        var repeated = SavedOffsets.RepeatedFrom(Groups, earlier);
+        List<RestoredLog> deleted =
+        [
+            .. _logs.Values.Where(log => repeated.TryGetValue(log.Id, out var from) && from < log.Start),
+        ];
+        foreach (var (log, first) in await FirstCatalogsAsync(deleted, point).ConfigureAwait(false))
+        {
+            await UndeleteAsync(log, first, repeated[log.Id], point).ConfigureAwait(false);
+        }
+
+        Groups = SavedOffsets.Rewind(Groups, earlier, id => _logs.GetValueOrDefault(id)?.Start ?? Offset.Zero);
+        if (repeated.Count > 0)
+        {
+            history.Notes.Add(
+                $"Groups go back to {TextOf(point.WrittenAtMs)}, because the output of their later work may be missing. "
+                    + "With --all-records they keep their later offsets."
+            );
+        }
+    }
+
+    /// <param name="first">The first catalog from the point on that has the partition.</param>
+    private async Task UndeleteAsync(RestoredLog log, LoadedCatalog first, Offset from, LoadedCatalog point)
+    {
+        from = Offset.Max(from, first.Image.PointerOrNull(log.Id)!.Start);
+        // The transactions that have filled a younger partition are repeated too.
+        if (
+            from >= log.Start
+            || log.Problem is not null
+            || (_leftOut.ContainsKey(log.Id) && first.Place != point.Place)
+        )
+        {
+            return;
+        }
+
+        var whole = (await GatherAsync(first, [log.Id], isCut: false).ConfigureAwait(false))[log.Id];
+        await ExtendAsync([whole], new() { [log.Id] = log.End }, first.Place + 1).ConfigureAwait(false);
+        // The deletion may have hidden transactions that came after the point.
+        var saved = first.Place == point.Place ? point.EndOf(log.Id) : null;
+        var isCut = whole.HasTransactionsFrom(saved is null ? Offset.Zero : UndecidedFrom(saved));
+        whole.CutAt(isCut ? saved?.End ?? whole.Start : log.End, isCut ? saved?.Undecided ?? [] : []);
+        whole.DeleteBefore(from);
+        var isWhole = whole.Problem is null && (isCut || whole.End == log.End);
+        _logs[log.Id] = isWhole ? whole : log;
+        history.Notes.Add(
+            $"The deleted records of {NameOf(log.Id)} from offset {from} on "
+                + (
+                    isWhole
+                        ? "come back, because a group has to read them again."
+                        : "cannot be read, so a group skips them."
+                )
+        );
+    }
+
+    /// <summary>Gives each partition the first catalog from a point on that has its pointer.</summary>
+    private async Task<List<(RestoredLog Log, LoadedCatalog First)>> FirstCatalogsAsync(
+        List<RestoredLog> logs,
+        LoadedCatalog point
+    )
+    {
+        List<(RestoredLog, LoadedCatalog)> found = [];
+        for (var (left, place) = (logs, point.Place); left.Count > 0; )
+        {
+            var next = await history
+                .FindAsync(place, step: 1, each =>
+                    each.Place >= chosen.Place || left.Exists(log => Continues(log, each))
+                )
+                .ConfigureAwait(false);
+            var catalog = next?.Place < chosen.Place ? next : chosen;
+            var isThere = left.ToLookup(log => catalog == chosen || Continues(log, catalog));
+            found.AddRange(isThere[true].Select(log => (log, catalog)));
+            (left, place) = ([.. isThere[false]], catalog.Place + 1);
+        }
+
+        return found;
+    }
+
+    private void Replace(RestoredLog earlier)
+    {
+        var whole = _logs[earlier.Id];
+        earlier.DeleteBefore(whole.Start);
+        _logs[earlier.Id] = earlier;
+        NoteCut(earlier, whole.End);
+    }
+
+    private void NoteCut(RestoredLog log, Offset formerEnd)
+    {
+        if (formerEnd > log.End)
+        {
+            _leftOut[log.Id] = formerEnd - log.End;
         }
     }
 }

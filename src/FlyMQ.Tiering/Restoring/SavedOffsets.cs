@@ -68,8 +68,23 @@ internal static class SavedOffsets
                     .. from now in @group.Offsets
                     let then = before[(@group.Id, @group.IsShareGroup, now.Partition)]
                         .FirstOrDefault(now with { Offset = startOf(now.Partition).Value })
-                    select then.Offset < now.Offset ? then : now,
+                    // A share group at the same offset may have finished dead jobs since.
+                    select then.Offset <= now.Offset ? then : now,
                 ],
             };
     }
+
+    /// <summary>For each partition, the least offset to which <see cref="Rewind"/> takes a group back. Pure.</summary>
+    public static Dictionary<TopicIdPartition, Offset> RepeatedFrom(
+        Dictionary<int, ImmutableArray<SavedGroup>> groups,
+        Dictionary<int, ImmutableArray<SavedGroup>> earlier
+    ) =>
+        OffsetsIn(Rewind(groups, earlier, static _ => Offset.Zero))
+            .Zip(OffsetsIn(groups))
+            .Where(each => each.First.Offset < each.Second.Offset)
+            .GroupBy(each => each.First.Partition, each => each.First.Offset)
+            .ToDictionary(partition => partition.Key, partition => new Offset(partition.Min()));
+
+    private static IEnumerable<SavedOffset> OffsetsIn(Dictionary<int, ImmutableArray<SavedGroup>> shards) =>
+        shards.Values.SelectMany(shard => shard).SelectMany(group => group.Offsets);
 }

@@ -2,8 +2,11 @@ using System.Text;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Catalogs;
+using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Server.Tests.Buckets;
 
@@ -44,6 +47,39 @@ public sealed class RestoreAtTests : IDisposable
         Assert.Equal([.. Values, "new"], node.Read("back"));
         await TieredNode.UntilAsync(() => !node.Image.Topics["back"].IsRestoring, "the copies");
     }
+
+    [Fact]
+    public async Task A_purge_and_a_deletion_print_the_command_that_brings_all_records_back()
+    {
+        await using var node = await StartAsync();
+        await node.WriteAsync(Topic, Values);
+        await UndoAsync("purge", "unpurged");
+        await node.WriteAsync(Topic, "later");
+        await UndoAsync("delete", Topic);
+
+        Assert.Equal(Values, node.Read("unpurged"));
+        Assert.Equal(["later"], node.Read(Topic));
+
+        async Task UndoAsync(string mistake, string name)
+        {
+            var answer = (await node.CliAsync($"topics {mistake} {Topic} -y")).Succeeded().Output;
+            var command = answer.Split('"')[1].Replace("NAME", name, StringComparison.Ordinal);
+            (await node.CliAsync(command["flymq-cli ".Length..])).Succeeded();
+            await node.UntilLedAsync(name);
+        }
+    }
+
+    [Theory]
+    [InlineData(new long[] { 10, 20, 30, 40 }, 1)]
+    [InlineData(new long[] { 10, 20, 30, 5, 40 }, 1)]
+    [InlineData(new long[] { 99, 10, 15, 20, 30 }, 3)]
+    [InlineData(new long[] { 5, 99, 10, 20, 30 }, 3)]
+    [InlineData(new long[] { 30, 40 }, -1)]
+    public void A_wrong_stamp_hides_no_catalog(long[] stamps, int place) =>
+        Assert.Equal(
+            place,
+            CatalogHistory.PlaceAt([.. stamps.Select(stamp => new ListedCatalog(default, 0, stamp))], atMs: 25)
+        );
 
     [Fact]
     public async Task Values_that_compaction_has_replaced_come_back()
@@ -119,6 +155,10 @@ public sealed class RestoreAtTests : IDisposable
         await node.Client.DeleteAsync(Topic);
 
         var planned = await node.Api.AskAsync<RestoreResult>($"{Route}?dry_run=true", new RestoreRequest());
+        (await node.CliAsync($"topics restore orders --as second --deleted --at {between}")).Succeeded();
+        await node.UntilLedAsync("second");
+        Assert.Equal(["second"], node.Read("second"));
+        await TieredNode.UntilAsync(() => !node.Image.Topics["second"].IsRestoring, "the copies");
         (await node.CliAsync($"topics restore orders --id={first}")).Succeeded();
         await node.UntilLedAsync(Topic);
         await node.Api.ChangeAsync($"DELETE tiering/trash/{second}");
@@ -163,7 +203,7 @@ public sealed class RestoreAtTests : IDisposable
     }
 
     [Fact]
-    public async Task A_dry_run_names_the_records_whose_objects_are_gone()
+    public async Task A_dry_run_names_the_records_whose_objects_are_gone_and_the_restored_cluster_can_give_them_up()
     {
         await using var node = await new TieredNode(_store).StartAsync();
         await node.Client.CreateAsync(Topic, 1, TieredNode.Tiered);
@@ -179,6 +219,15 @@ public sealed class RestoreAtTests : IDisposable
             (await other.RestoreAsync(isDryRun: true)).Text,
             StringComparison.Ordinal
         );
+        await other.RestoreAsync();
+        await other.StartAsync();
+        await TieredNode.UntilAsync(
+            () => TierLoss.In(other.Image).Any(loss => loss.Stage == LossStage.Unmended),
+            "the loss"
+        );
+        (await other.CliAsync("tiering give-up orders -y")).Succeeded();
+        await TieredNode.UntilAsync(() => !other.Image.Topics[Topic].IsRestoring, "the copies");
+        Assert.Equal(["a", "c"], other.Read(Topic));
     }
 
     private static async Task WriteKeyedAsync(TieredNode node, params string[] records)

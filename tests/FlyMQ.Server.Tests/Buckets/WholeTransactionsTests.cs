@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Broker.Tests.Running;
@@ -7,6 +8,8 @@ using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.Tiering.Formats;
+using FlyMQ.Tiering.Restoring;
 
 namespace FlyMQ.Server.Tests.Buckets;
 
@@ -72,6 +75,144 @@ public sealed class WholeTransactionsTests : IDisposable
             await writer.SendOffsetAsync("bank", "input", number);
             await writer.FinishAsync(commits: true);
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_group_that_goes_back_finds_the_input_that_was_purged_since(bool isYounger)
+    {
+        await using var lost = await new TieredNode(_store).StartAsync();
+        var output = KafkaUuid.ToText(await lost.Client.CreateAsync("output", 1, TieredNode.Tiered));
+        _store.Refuse((_, key) => key.Contains(output, StringComparison.Ordinal));
+        await lost.Client.CommitAsync("other", "output", 0);
+        await lost.MomentAsync();
+        await (isYounger ? lost.WriteAsync("output", "waits") : Task.CompletedTask);
+        await lost.Client.CreateAsync("input", 1, TieredNode.Tiered);
+        await lost.WriteAsync("input", "1", "2");
+        await lost.Client.CommitAsync("app", "input", 1);
+        await lost.MomentAsync();
+        await lost.WriteAsync("output", "waits too");
+        await lost.WriteAsync("input", "3");
+        await lost.Client.CommitAsync("app", "input", 3);
+        await lost.Api.AskAsync<PurgeResult>("POST topics/input/purge", """{"before_offset":3}""");
+        await lost.WriteAsync("input", "4");
+        await lost.UntilSavedAsync("input", end: 4);
+        await lost.MomentAsync();
+        await lost.EndAsync();
+        _store.Mend();
+
+        await using var node = new TieredNode(_store);
+        var (_, text) = await node.RestoreAsync();
+        await node.StartAsync();
+
+        Assert.Contains("The deleted records of input-0", text, StringComparison.Ordinal);
+        Assert.Equal(isYounger ? ["1", "2", "3", "4"] : (string[])["2", "3", "4"], node.Read("input"));
+        Assert.Equal([isYounger ? 0 : 1], await node.Kafka.CommittedAsync("app"));
+    }
+
+    [Fact]
+    public async Task Topics_that_were_restored_or_tiered_after_the_savepoint_show_no_part_of_a_transaction()
+    {
+        await using var lost = await new TieredNode(_store).StartAsync();
+        var slow = KafkaUuid.ToText(await lost.Client.CreateAsync("slow", 1, TieredNode.Tiered));
+        await lost.Client.CreateAsync("source", 1, TieredNode.Tiered);
+        await lost.Client.CreateAsync("late");
+        await lost.Client.CreateAsync("lagging");
+        var writer = await new WireProducer(lost.Client, "bank", version2: true).InitAsync();
+        await CommitAsync("whole", "source", "late", "lagging");
+        await lost.UntilSavedAsync("source", end: 2);
+        await lost.MomentAsync();
+        _store.Refuse((_, key) => key.Contains(slow, StringComparison.Ordinal));
+        await lost.WriteAsync("slow", "waits");
+        await lost.Api.AskAsync<RestoreResult>("POST topics/source/restore", new RestoreRequest(As: "restored"));
+        await lost.Api.ChangeAsync("PATCH topics/late/configs", """{"configs":{"remote.storage.enable":"true"}}""");
+        await lost.Api.ChangeAsync("PATCH topics/lagging/configs", """{"configs":{"remote.storage.enable":"true"}}""");
+        await lost.UntilLedAsync("restored");
+        await lost.UntilSavedAsync("lagging", end: 2);
+        await lost.UntilSavedAsync("late", end: 2);
+        await lost.MomentAsync();
+        var lagging = KafkaUuid.ToText(lost.Image.Topics["lagging"].Id);
+        await TieredNode.UntilAsync(() => !lost.Image.Topics["restored"].IsRestoring, "the copies");
+        _store.Refuse(
+            (_, key) => key.Contains(slow, StringComparison.Ordinal) || key.Contains(lagging, StringComparison.Ordinal)
+        );
+        await CommitAsync("in part", "restored", "late", "lagging");
+        await lost.UntilSavedAsync("restored", end: 4);
+        await lost.UntilSavedAsync("late", end: 4);
+        await lost.EndAsync();
+        _store.Mend();
+
+        await using var node = new TieredNode(_store);
+        await node.RestoreAsync();
+        await node.StartAsync();
+
+        Assert.Equal(["whole"], node.Read("restored"));
+        Assert.Equal(["whole"], node.Read("late"));
+
+        async Task CommitAsync(string value, params string[] topics)
+        {
+            foreach (var each in topics)
+            {
+                await writer.SendAsync(each, value);
+            }
+
+            await writer.FinishAsync(commits: true);
+        }
+    }
+
+    [Fact]
+    public void A_queue_at_the_same_offset_gets_the_dead_jobs_of_the_savepoint()
+    {
+        var partition = new Records.TopicIdPartition(Guid.NewGuid(), 0);
+
+        var rewound = SavedOffsets.Rewind(Queue(""), Queue("three dead jobs"), _ => default);
+
+        Assert.Equal("three dead jobs", rewound[0][0].Offsets[0].Metadata);
+
+        Dictionary<int, ImmutableArray<SavedGroup>> Queue(string dead) =>
+            new() { [0] = [new("workers", IsShareGroup: true, [new(partition, 3, dead)])] };
+    }
+
+    [Fact]
+    [Trait("long", "tiering")]
+    public async Task A_restored_mirror_copies_an_open_transaction_again_and_follows_no_deletion_until_it_is_allowed()
+    {
+        using var elsewhere = new WatchedStore();
+        await using var source = await new TieredNode(elsewhere).StartAsync();
+        await source.Client.CreateAsync("orders");
+        await source.Api.ChangeAsync("PATCH topics/orders/configs", """{"configs":{"retention.ms":"-1"}}""");
+        await source.WriteAsync("orders", "purged");
+        var writer = await new WireProducer(source.Client, "bank", version2: true).InitAsync();
+        await writer.SendAsync("orders", "debit");
+        await using var lost = await new TieredNode(_store).StartAsync();
+        (await lost.CliAsync("cluster alter --config backup.enable=true")).Succeeded();
+        (await lost.CliAsync($"mirror create copy --from 127.0.0.1:{source.Port}")).Succeeded();
+        await lost.UntilLedAsync("orders");
+        await TieredNode.UntilAsync(() => lost.Tiers.Logs()[0].Partition.View.HighWatermark.Value == 2, "the copy");
+        (await lost.CliAsync("backup now")).Succeeded();
+        var before = await lost.MomentAsync();
+        await writer.SendAsync("orders", "credit");
+        await writer.FinishAsync(commits: true);
+        await lost.UntilSavedAsync("orders", end: 4);
+        await lost.EndAsync();
+        await source.Api.AskAsync<PurgeResult>("POST topics/orders/purge", """{"before_offset":1}""");
+
+        await using var node = new TieredNode(_store);
+        await node.RestoreAsync(new() { At = before });
+        await node.StartAsync();
+        using var folder = new TempFolder();
+        var properties = Path.Combine(folder.Path, "source.properties");
+        await File.WriteAllTextAsync(properties, $"bootstrap.servers=127.0.0.1:{source.Port}");
+        (await node.CliAsync($"mirror update copy --properties {properties}")).Succeeded();
+        await TieredNode.UntilAsync(
+            () => node.Image.Topics["orders"].Pointers[0] is { End.Value: 4, Hold.Records: > 0 },
+            "the rest"
+        );
+
+        Assert.Equal(["purged", "debit", "credit"], node.Read("orders"));
+        (await node.CliAsync("topics allow-retention orders -y")).Succeeded();
+        await TieredNode.UntilAsync(() => node.Image.Topics["orders"].Pointers[0].Start.Value == 1, "the deletion");
     }
 
     [Fact]
