@@ -309,10 +309,18 @@ internal sealed partial class PartitionLog : IPartitionLog
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(EndOffset, Offset.Zero);
         RequireWritable();
+        var lacksRoom = false;
         try
         {
             await _store.Cuts.RunAsync(this, () =>
             {
+                // The disk may have filled since the caller looked. Nothing has changed yet, so the log can try again.
+                lacksRoom = !HasRoomToCut;
+                if (lacksRoom)
+                {
+                    return new CutFiles(NeedsCheckpoint: false, static () => { });
+                }
+
                 State.StartOffset = start;
                 Settled.SkipToStart();
                 if (producers is not null)
@@ -330,6 +338,11 @@ internal sealed partial class PartitionLog : IPartitionLog
             // A replay would take the next batch for one after a hole.
             Fence($"The log could not begin at offset {start}: {e.Message}.");
             throw;
+        }
+
+        if (lacksRoom)
+        {
+            throw new IOException("The disk is too full to cut the log.");
         }
     }
 

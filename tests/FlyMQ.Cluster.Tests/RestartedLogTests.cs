@@ -29,6 +29,20 @@ public class RestartedLogTests
             store => store.CheckpointOnce()
         );
 
+    [Fact]
+    public void A_log_that_cannot_skip_on_a_full_disk_skips_when_there_is_room_again()
+    {
+        var disk = new SimulatedDisk(new Random(1));
+        var log = Prepare(disk, records: 0).Find(Orders)!;
+        disk.Capacity = disk.UsedBytes;
+
+        Assert.Throws<IOException>(() => log.SkipToAsync(new Offset(50)).Done());
+        disk.Capacity = long.MaxValue;
+        log.SkipToAsync(new Offset(50)).Done();
+
+        Assert.Equal((null, 50), (log.FenceReason, log.EndOffset.Value));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
