@@ -36,7 +36,13 @@ internal sealed class CompactedTiers(SimulatedCluster cluster, Action<Func<bool>
     /// <summary>The cleaner has to do all that is due, and then to leave the bucket alone.</summary>
     public void Finish()
     {
-        awaitThat(() => cluster.Ledgers.All(IsClean), "The bucket is not cleaned");
+        // A tiny map of keys takes hundreds of passes, so each that gets further earns new time.
+        while (!cluster.Ledgers.All(IsClean))
+        {
+            var before = CleanedOffsets();
+            awaitThat(() => CleanedOffsets() > before || cluster.Ledgers.All(IsClean), "The bucket is not cleaned");
+        }
+
         var (calls, quietFromMs) = (_checks.Bucket.Calls.Count, _world.NowMs);
         awaitThat(
             () =>
@@ -63,6 +69,8 @@ internal sealed class CompactedTiers(SimulatedCluster cluster, Action<Func<bool>
             );
         }
     }
+
+    private long CleanedOffsets() => cluster.Ledgers.Sum(ledger => _checks.PointerOf(ledger)!.CleanedBelow.Value);
 
     private bool IsClean(Ledger ledger)
     {

@@ -36,7 +36,12 @@ internal sealed class RandomBackups(SimulatedCluster cluster)
             yield break;
         }
 
-        var ends = Array.ConvertAll(cluster.Ledgers, ledger => ledger.End);
+        // A mirror's backup ends before its first open transaction.
+        var ends = Array.ConvertAll(cluster.Ledgers, ledger =>
+            topic!.Mirror is null
+                ? ledger.End
+                : process.Local.Open[ledger.Partition]?.View.LastStableOffset ?? Offset.Zero
+        );
         var backup = new Backup(process.Tiering!.Tiers).RunAsync(Backup.PartitionsOf([topic]), 3000, default);
         var isUnchanged = true;
         yield return Wait.Until(() =>
