@@ -118,7 +118,8 @@ public sealed class TieringTests : IAsyncDisposable
 
         Assert.StartsWith("Backed up 1 topic with 1 partition", backup.Output, StringComparison.Ordinal);
         Assert.Contains("scratch It is not tiered.", backup.Rows);
-        await RunAsync("topics restore orders --as copy");
+        // Without --from, the restore would upload the records itself.
+        await RunAsync("topics restore orders --as copy --from s3://records/flymq");
         Assert.Contains(
             "The records are uploaded first, and stay in the bucket for 24 h.",
             (await RunAsync("topics purge orders --dry-run")).Output

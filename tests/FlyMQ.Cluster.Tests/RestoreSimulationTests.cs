@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using FlyMQ.Cluster.Tests.Model;
+using FlyMQ.Cluster.Tests.Model.Tiering;
 using FlyMQ.Simulation;
 using FlyMQ.Tiering;
 using Xunit.Sdk;
@@ -32,6 +33,14 @@ public sealed class RestoreSimulationTests
     }
 
     [Fact]
+    public void The_empty_followers_of_a_restored_topic_join_without_a_new_leader()
+    {
+        var cluster = BeginTiered([]);
+
+        new RestoredRun(cluster) { IsWhole = false }.Go(new TieredRun(cluster), disturb: _ => { });
+    }
+
+    [Fact]
     [Trait("long", "cluster")]
     public void Empty_followers_that_wait_to_leave_the_ISR_are_found()
     {
@@ -50,19 +59,8 @@ public sealed class RestoreSimulationTests
     public void A_leader_says_once_that_a_follower_cannot_catch_up()
     {
         List<string> story = [];
-        var options = new TieringOptions
-        {
-            MaxLagMs = 0,
-            CatalogIntervalMs = 100,
-            RoundMs = 200,
-        };
-        var cluster = new SimulatedCluster(new World(1, story), new ClusterSettings { Tiering = options });
+        var cluster = BeginTiered(story);
         var (world, node) = (cluster.World, cluster.Nodes[2]);
-        cluster.SwitchTiering(isOn: true);
-        cluster.Producers.Add(new Producer(cluster, cluster.Ledgers[0], id: 1, acks: -1));
-        Assert.True(world.RunUntil(() => cluster.Nodes[0].Process.Local.Open[0]?.Log.StartOffset.Value > 0, 60_000));
-        cluster.Producers[0].MakesBatches = false;
-
         cluster.Tiers!.Bucket.Refuses = (caller, _, _) => caller == node.Id;
         node.Kill();
         node.Wipe();
@@ -71,5 +69,25 @@ public sealed class RestoreSimulationTests
 
         Assert.Single(story, line => line.Contains("on node 3 stands at offset 0", StringComparison.Ordinal));
         cluster.Recover();
+    }
+
+    /// <summary>Three nodes whose first records are only in the bucket.</summary>
+    private static SimulatedCluster BeginTiered(List<string> story)
+    {
+        var options = new TieringOptions
+        {
+            MaxLagMs = 0,
+            CatalogIntervalMs = 100,
+            RoundMs = 200,
+            SweepIntervalMs = 5000,
+            TrashMs = 0,
+        };
+        var cluster = new SimulatedCluster(new World(1, story), new ClusterSettings { Tiering = options });
+        var world = cluster.World;
+        cluster.SwitchTiering(isOn: true);
+        cluster.Producers.Add(new Producer(cluster, cluster.Ledgers[0], id: 1, acks: -1));
+        Assert.True(world.RunUntil(() => cluster.Nodes[0].Process.Local.Open[0]?.Log.StartOffset.Value > 0, 60_000));
+        cluster.Producers[0].MakesBatches = false;
+        return cluster;
     }
 }

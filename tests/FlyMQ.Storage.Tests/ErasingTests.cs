@@ -70,6 +70,36 @@ public sealed class ErasingTests : KeptStoreTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    public async Task A_value_that_compaction_has_replaced_is_in_no_file_after_three_intervals_or_a_stop(bool stops)
+    {
+        var config = Config with { SegmentBytes = 100, Compaction = new() };
+        await using (var store = Open(Options with { WriteOnce = false }))
+        {
+            var log = await store.CreateAsync(Orders, "orders", config);
+            log.Listener = new Cleanable(log);
+            foreach (var value in (byte[][])[Card.ToArray(), [1], [2]])
+            {
+                using var builder = new RecordBatchBuilder();
+                builder.Append(1000, "customer"u8.ToArray(), value);
+                log.Append(builder.Build().ToArray(), Epoch);
+                store.FlushOnce();
+                log.HighWatermark = log.EndOffset;
+                store.CheckpointOnce();
+            }
+
+            Assert.True(store.CleanOnce());
+            Assert.NotEmpty(FilesWithCard);
+
+            await (stops ? store.CloseCleanlyAsync(CancellationToken.None) : PassIntervalsAsync(store, 3));
+
+            Assert.Empty(FilesWithCard);
+        }
+
+        await using var started = Open(Options);
+        Assert.Equal([(1, "AQ=="), (2, "Ag==")], RecordsOf(started.Find(Orders)!));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
     public async Task What_an_earlier_process_has_left_goes_too(bool keepsBatches)
     {
         var options = Options with { WriteOnce = keepsBatches };

@@ -146,6 +146,9 @@ public abstract class KeptStoreTests : IDisposable
 
         public ConcurrentDictionary<IFile, string> OpenFiles { get; } = [];
 
+        /// <summary>The lengths of the holes that were appended.</summary>
+        public ConcurrentQueue<long> Holes { get; } = [];
+
         public bool CanFreeRanges(string path) => OsFiles.Instance.CanFreeRanges(path);
 
         public override long FreeBytes(string path) => FreeBytesLeft ?? base.FreeBytes(path);
@@ -161,6 +164,12 @@ public abstract class KeptStoreTests : IDisposable
         private sealed class DiskFile(Disk disk, string path, IFile file) : ForwardedFile(file), IFile
         {
             public bool TryFreeRanges(IEnumerable<(long Position, long Length)> ranges) => Inner.TryFreeRanges(ranges);
+
+            public void AppendHole(long position, long length)
+            {
+                disk.Holes.Enqueue(length);
+                Inner.AppendHole(position, length);
+            }
 
             void IDisposable.Dispose()
             {

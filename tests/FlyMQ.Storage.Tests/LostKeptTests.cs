@@ -93,6 +93,29 @@ public sealed class LostKeptTests : KeptStoreTests
     }
 
     [Fact]
+    public async Task A_segment_that_is_lost_before_a_checkpoint_builds_its_indexes_stops_only_its_log()
+    {
+        await using (var first = Open(Options))
+        {
+            await WriteBothAsync(first);
+            await first.CloseCleanlyAsync(CancellationToken.None);
+        }
+
+        await using var store = Open(Options);
+        store.CloseIdleFilesOnce();
+        store.CloseIdleFilesOnce();
+        File.Delete(OrdersLog);
+        store.Find(Orders)!.EndSegment();
+
+        Write(store, store.Find(Orders)!, 100);
+        store.CheckpointOnce();
+        Assert.Equal((null, 1), (store.Failure, store.FencedLogs));
+        Write(store, store.Find(Clicks)!);
+
+        AssertWhole(store.Find(Clicks)!);
+    }
+
+    [Fact]
     public async Task A_folder_that_is_away_is_reported_and_does_not_keep_the_room_of_later_files()
     {
         await using var store = Open(Options);
@@ -177,12 +200,13 @@ public sealed class LostKeptTests : KeptStoreTests
         await AssertWholeAfterStartAsync(Options with { DataDir = Target });
     }
 
-    /// <summary>Only XFS allocates ahead, so this can fail only with TMPDIR there.</summary>
+    /// <summary>Only XFS allocates ahead, so the room can be wrong only with TMPDIR there.</summary>
     [Fact]
     public async Task The_holes_of_a_segment_take_no_room()
     {
         const int Pairs = 200;
-        await using var store = Open(Options);
+        var disk = new Disk();
+        await using var store = Open(Options, disk);
         var log = await BeginAsync(store, Orders);
         for (var pair = 0; pair < Pairs; pair++)
         {
@@ -197,6 +221,7 @@ public sealed class LostKeptTests : KeptStoreTests
         )!;
         var blocks = await stat.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         Assert.InRange(512 * long.Parse(blocks, CultureInfo.InvariantCulture), 1, Pairs * 2 * 4096);
+        Assert.Equal(store.Metrics.KeptBytes, disk.Holes.Sum());
     }
 
     private List<PlaceEntry> Entries() =>

@@ -97,6 +97,7 @@ public sealed class RestoreAtTests : IDisposable
         _store.Mend();
         await TieredNode.UntilAsync(() => node.Image.Topics[Topic].Pointers[0].CleanedBelow.Value == 4, "a pass");
         await node.MomentAsync();
+        await new History(node.Tiers, await node.FenceAsync()).SweepAsync();
 
         await node.Api.AskAsync<RestoreResult>(Route, new RestoreRequest(As: "back") { At = before });
         await node.UntilLedAsync("back");
@@ -155,6 +156,7 @@ public sealed class RestoreAtTests : IDisposable
         await node.Client.DeleteAsync(Topic);
 
         var planned = await node.Api.AskAsync<RestoreResult>($"{Route}?dry_run=true", new RestoreRequest());
+        var early = await node.Api.AskAsync<RestoreResult>($"{Route}?dry_run=true", new RestoreRequest { At = before });
         (await node.CliAsync($"topics restore orders --as second --deleted --at {between}")).Succeeded();
         await node.UntilLedAsync("second");
         Assert.Equal(["second"], node.Read("second"));
@@ -165,6 +167,7 @@ public sealed class RestoreAtTests : IDisposable
         await new History(node.Tiers, await node.FenceAsync()).SweepAsync();
 
         Assert.Contains(planned.Notes!, note => note.Contains($"--id={first}", StringComparison.Ordinal));
+        Assert.Contains(early.Notes ?? [], note => note.Contains($"--id={second}", StringComparison.Ordinal));
         Assert.Equal(["first"], node.Read(Topic));
         Assert.Empty(_store.KeysWith(second));
         await node.Api.RefusesAsync(Route, new RestoreRequest(As: "x") { At = between }, 404, "has left the trash");

@@ -180,13 +180,13 @@ internal sealed class TieredNode : IAsyncDisposable
     public void Change(Func<TieringOptions, TieringOptions> change) =>
         Options = Options with { Tiering = change(Options.Tiering) };
 
-    public Task UntilLedAsync(string topic) =>
-        UntilAsync(
-            () =>
-                Tiers.Logs().Count(log => log.Partition is { View.IsLeader: true } led && led.Topic == topic)
-                == Image.Topics[topic].Partitions.Length,
-            "the leaders"
-        );
+    public Task UntilLedAsync(string topic) => UntilAsync(() => Leads(topic), "the leaders");
+
+    /// <summary>All partitions of the topic. Tiering starts only with the first tiered topic, which a mirror creates late.</summary>
+    public bool Leads(string topic) =>
+        ((BrokerHost)_broker!).Kafka.Tiering is not null
+        && Tiers.Logs().Count(log => log.Partition is { View.IsLeader: true } led && led.Topic == topic)
+            == Image.TopicOrNull(topic)?.Partitions.Length;
 
     /// <summary>Fences the uploads, and returns an image by which a sweep may run at any later time.</summary>
     public async Task<ClusterImage> FenceAsync()

@@ -247,19 +247,4 @@ public sealed class PortableFilesTests : IDisposable
         file.Write(Encoding.ASCII.GetBytes(text), 0);
         return file;
     }
-
-    private sealed class Cleanable(IPartitionLog log) : ILogListener
-    {
-        public void OnFlushed(Offset flushed) { }
-
-        public void OnFenced(string reason) { }
-
-        public void OnStartOffsetAdvanced(Offset startOffset) { }
-
-        public void OnSnapshotNeeded() => log.TakeProducerSnapshot(log.EndOffset, []);
-
-        public CleaningLimits? CleaningLimits() => new(log.EndOffset, log.EndOffset, log.EndOffset);
-
-        public IReadOnlyList<ProducerSnapshotEntry> CurrentProducers() => [];
-    }
 }

@@ -20,6 +20,9 @@ internal sealed class RestoredRun(SimulatedCluster source)
 
     private readonly World _world = source.World;
 
+    /// <summary>Whether the cluster is restored, or only the topic. With null the seed decides.</summary>
+    public bool? IsWhole { get; init; }
+
     private ClusterImage? NewestCatalog =>
         source.Tiers!.Bucket.Objects.LastOrDefault(each => source.Tiers.Keys.CatalogOrNull(each.Key) is not null)
             is { Key: { } key, Value: var bytes }
@@ -103,7 +106,7 @@ internal sealed class RestoredRun(SimulatedCluster source)
         (_world.SlowShare, _world.LostShare) = (0, 0);
         var catalog = NewestCatalog!;
         Ledger[] ledgers = [.. source.Ledgers.Zip(PointersOf(catalog), Restored)];
-        return new Heritage(catalog, source.Tiers!.Bucket.Objects, ledgers, IsWhole: _world.Chance(0.5));
+        return new Heritage(catalog, source.Tiers!.Bucket.Objects, ledgers, IsWhole ?? _world.Chance(0.5));
 
         Ledger Restored(Ledger ledger, TierPointer pointer)
         {
