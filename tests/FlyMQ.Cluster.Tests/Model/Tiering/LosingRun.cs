@@ -34,6 +34,8 @@ internal sealed class LosingRun(SimulatedCluster cluster)
     {
         Bucket.Mend();
         _checks.Retention = static (_, config) => config;
+        // The operator may be about to switch tiering on again, with other limits.
+        _world.Run(2000);
         cluster.SwitchTiering(isOn: true, KeptBytes);
         AwaitMended();
         StartCopy(CopyKind.Snapshot);
