@@ -147,7 +147,11 @@ public sealed class KafkaBroker : IAsyncDisposable
         var logins = _apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate);
         var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(logins, _accessControl, parts.Time) { Refusal = "needs a login. The client has none, or its session is over" });
         var dispatcher = new RequestDispatcher(_apis, _accessControl, parts.Time, Quotas) { MaxElements = parts.Work.RequestElements };
-        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas) { Sockets = new SocketMemory(parts.Work.MemoryBytes, parts.Network.Sendfile) };
+        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _memory, parts.Time, parts.Loggers, gate, parts.Tls, Quotas)
+        {
+            Sockets = new SocketMemory(parts.Work.MemoryBytes, parts.Network.Sendfile),
+            EncryptedHosts = [.. parts.Listeners.Where(l => l.Protocol.IsEncrypted).Select(l => parts.Advertised[l.Name].Host)],
+        };
         _canary = parts.Canary.Enabled ? NewCanary(parts) : null;
     }
 
@@ -273,6 +277,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>The reason why that certificate is not valid now; null if it is, or there is none.</summary>
     internal string? CertificateInvalidity => _listeners.CertificateInvalidity;
+
+    /// <inheritdoc cref="ClientListeners.MissingCertificateName"/>
+    internal string? MissingCertificateName => _listeners.MissingCertificateName;
 
     /// <summary>The request metrics of each API.</summary>
     public IEnumerable<ApiMetrics> Requests => _apis.Metrics;

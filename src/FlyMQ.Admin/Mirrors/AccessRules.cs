@@ -63,6 +63,16 @@ internal static class AccessRules
             }
         }
 
+        // They are copied, because even such a rule closes its resource under allow_everyone_if_no_acl_found.
+        var mistakes = rules.Select(rule => NameMistakes.InRule(rule, ClusterImage.Empty)).OfType<string>().ToList();
+        if (mistakes is [var first, ..])
+        {
+            findings.Note(
+                "acls_unmatched",
+                $"Access rules that probably match no client here are copied as they are ({mistakes.Count}). {first}"
+            );
+        }
+
         var ofTopics = rules.ToLookup(rule => rule.ResourceType == AclResourceType.Topic);
         var sorted = others.Order(StringComparer.Ordinal).ToArray();
         if (ofTopics[true].SelectMany(rule => Covered(rule, sorted)).FirstOrDefault() is not { } own)

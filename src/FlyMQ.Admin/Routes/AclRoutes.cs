@@ -64,7 +64,10 @@ internal static class AclRoutes
 
         List<CreateAclsRequest.AclCreation> creations = [.. body.Acls.Select(CreationOf)];
         // The handler would create the other rules.
-        foreach (var problem in creations.Select(c => AclMapping.Problem(AclMapping.RuleOf(c))).OfType<string>())
+        var problems = creations
+            .Select(AclMapping.RuleOf)
+            .Select(rule => AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, call.Image));
+        foreach (var problem in problems.OfType<string>())
         {
             throw ApiException.Of(ErrorCode.InvalidRequest, About, problem);
         }

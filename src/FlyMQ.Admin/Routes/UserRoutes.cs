@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -49,6 +50,12 @@ internal static class UserRoutes
         }
 
         await call.CatchUpAsync();
+        // A dry run does not reach the handler.
+        if (NameMistakes.InUser(name, call.Image) is { } mistake)
+        {
+            throw ApiException.Of(ErrorCode.UnacceptableCredential, "", mistake);
+        }
+
         var isNew = call.Image.UserOrNull(name) is null;
         await AlterAsync(
             call,

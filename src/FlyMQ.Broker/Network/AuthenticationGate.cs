@@ -10,6 +10,7 @@ using FlyMQ.Protocol.Wire;
 using FlyMQ.Security;
 using FlyMQ.Security.Certificates;
 using FlyMQ.Security.Sasl;
+using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -116,7 +117,7 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
     }
 
     /// <summary>Names the client by its certificate, if it has shown one.</summary>
-    /// <returns>False if no rule makes a name of the certificate's subject. The connection is to be closed then.</returns>
+    /// <returns>False if no rule makes a name of the certificate's subject that it may have. The connection is to be closed then.</returns>
     public bool LetInByCertificate(ConnectionContext connection, ClientInfo client, TlsOptions tls, NetworkEvents events)
     {
         if (connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
@@ -125,9 +126,12 @@ internal sealed class AuthenticationGate(Authenticator authenticator, RequestDis
         }
 
         var subject = SubjectName.Of(certificate.SubjectName);
-        if (tls.PrincipalRules.NameOf(subject) is not { } name)
+        var name = tls.PrincipalRules.NameOf(subject);
+        if (name is null || (UserNames.IsBuiltIn(name) && !tls.AllowBuiltInUsers))
         {
-            var reason = $"No rule of security.tls.principal_mapping_rules applies to {subject}.";
+            var reason = name is null
+                ? $"No rule of security.tls.principal_mapping_rules applies to {subject}."
+                : $"The certificate of {subject} would be the broker's own user {name}. If it is meant to have those rights, set security.tls.allow_built_in_users.";
             authenticator.Failed(ByCertificate(client, subject), reason);
             events.NotAuthenticated(client.ConnectionId, client.Remote, client.Listener, client.ClientId, reason);
             return false;

@@ -98,6 +98,12 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <inheritdoc cref="TlsCertificates.Invalidity"/>
     public string? CertificateInvalidity => _certificates?.Invalidity;
 
+    /// <inheritdoc cref="TlsCertificates.MissingName"/>
+    public string? MissingCertificateName => _certificates?.MissingName;
+
+    /// <summary>The advertised hosts of the listeners with TLS.</summary>
+    public IReadOnlyList<string> EncryptedHosts { get; init; } = [];
+
     /// <summary>Adds TLS to the listener of the admin API. Each connection gets the newest certificate.</summary>
     public void UseTlsForHttp(ListenOptions listen) => _termination.UseForHttp(listen, () => _certificates!.ForHttp);
 
@@ -133,7 +139,7 @@ internal sealed class ClientListeners : IAsyncDisposable
     /// <exception cref="InvalidDataException">A certificate cannot be used.</exception>
     public async Task<IReadOnlyList<IReadOnlyList<IPEndPoint>>> StartAsync(IReadOnlyList<ListenerBinding> bindings, CancellationToken cancellation)
     {
-        _certificates = _tls.ForAdmin || bindings.Any(b => b.Protocol.IsEncrypted) ? new TlsCertificates(_tls, _events, _services.Time, _memory.SharesProcess) : null;
+        _certificates = _tls.ForAdmin || bindings.Any(b => b.Protocol.IsEncrypted) ? new TlsCertificates(_tls, _events, _services.Time, _memory.SharesProcess, EncryptedHosts) : null;
         var bound = new List<(int Listener, ListenOptions Options)>();
         _host = new KestrelHost(
             _loggers,

@@ -17,6 +17,8 @@ internal static class TopicNames
 
     public static bool IsValid(string name) => Problem(name) is null;
 
+    public static bool IsAllowed(char character) => char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-';
+
     /// <summary>The reason why no topic can have this name, in a sentence; null when one can.</summary>
     public static string? Problem(string name) => name switch
     {
@@ -24,7 +26,7 @@ internal static class TopicNames
         "." or ".." => $"Topic name is invalid: '{name}' is not allowed",
         ClusterMetadata => $"Topic name is invalid: '{name}' is the cluster's metadata log",
         { Length: > MaxLength } => $"Topic name is invalid: the length of '{name}' is longer than the max allowed length {MaxLength}",
-        _ when !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') =>
+        _ when !name.All(IsAllowed) =>
             $"Topic name is invalid: '{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'",
         _ => null,
     };

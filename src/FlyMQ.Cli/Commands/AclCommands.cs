@@ -117,11 +117,6 @@ internal static class AclCommands
                     );
                 }
 
-                if (rules.Select(MistakeIn).FirstOrDefault(found => found is not null) is { } mistake)
-                {
-                    throw new IOException(mistake);
-                }
-
                 await run.ChangeAsync(async dry =>
                     AnswerOf(
                         await run.Api.SendAsync<AclChange>(
@@ -185,20 +180,6 @@ internal static class AclCommands
             TopicType => ["Read", "Describe"],
             GroupType => ["Read"],
             _ => [],
-        };
-
-    // Such a rule would be stored and match nobody, so a mistyped denial would deny nothing.
-    private static string? MistakeIn(AclInfo rule) =>
-        rule switch
-        {
-            _ when rule.Principal.StartsWith("User:", StringComparison.OrdinalIgnoreCase)
-                    && !rule.Principal.StartsWith("User:", StringComparison.Ordinal) =>
-                $"No client is {rule.Principal}. Write User: with a capital U, or only the name.",
-            _ when rule.Principal.Contains(',') && !rule.Principal.Contains('=') =>
-                "A rule has one principal. Add one for each user.",
-            { ResourceType: TopicType, ResourceName: not "*" } when rule.ResourceName.Contains('*') =>
-                $"No topic is named {rule.ResourceName}. Use --prefixed for the beginning of names.",
-            _ => null,
         };
 
     private static string? PrincipalOf(Invocation run) =>

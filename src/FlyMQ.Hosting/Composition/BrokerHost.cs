@@ -162,6 +162,7 @@ internal sealed class BrokerHost : IRunningBroker
             CanAdmitNewAddress = _broker.CanAdmitNewAddress,
             Anonymous = _anonymous,
             CertificateInvalidity = _broker.CertificateInvalidity,
+            MissingCertificateName = _broker.MissingCertificateName,
             ForeignCertificates = _foreignCertificates,
         };
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using FlyMQ.Metadata.Nodes;
+using FlyMQ.Security;
 using FlyMQ.Server.Options;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
@@ -109,13 +110,18 @@ internal static class ClusterKeys
         var missing = values
             .Get(BrokerKeys.Listeners)
             .Where(listener => listener.Value.IsEveryAddress && !advertised.ContainsKey(listener.Key))
-            .Select(listener => $"{listener.Key}={HostPort.Bracketed(own.Host)}")
+            .Select(listener => $"{listener.Key}={HostPort.Bracketed(HostOf(listener.Key))}")
             .ToList();
         if (missing.Count > 0)
         {
             var all = advertised.Select(given => $"{given.Key}={given.Value}").Concat(missing);
             yield return new OptionSetting(BrokerKeys.Advertised, string.Join(',', all), Source);
         }
+
+        string HostOf(string listener) =>
+            values.Get(SecurityKeys.Protocols).GetValueOrDefault(listener).IsEncrypted
+                ? CertifiedHost.Of(own.Host, values.Get(TlsKeys.CertificateFile), surroundings)
+                : own.Host;
     }
 
     /// <summary>What is wrong with the keys together; null if nothing is.</summary>

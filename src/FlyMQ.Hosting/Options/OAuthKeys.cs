@@ -22,6 +22,9 @@ internal static class OAuthKeys
     public static readonly OptionKey<string> UserClaim = Section.Key(
         "user_claim", Text("any text but none", v => v.Length > 0), Defaults.UserClaim, "The claim that names the user.", "sasl.oauthbearer.sub.claim.name");
 
+    public static readonly OptionKey<bool> AllowBuiltInUsers = Section.Key(
+        "allow_built_in_users", OptionTypes.Boolean, Defaults.AllowBuiltInUsers, "Lets a token name the broker's own users admin and ANONYMOUS, and have their rights. Without it such a token is refused.");
+
     public static readonly OptionKey<string?> CertificateFile = Section.Key(
         "certificate_file", OptionalText("a file's path", k => !k.Contains('\0', StringComparison.Ordinal)), null,
         "The certificates, in PEM, that the issuer's https address is checked against, instead of those that the machine trusts.");
@@ -33,6 +36,6 @@ internal static class OAuthKeys
         new()
         {
             Keys = values.Get(Keys), Issuer = values.Get(Issuer), Audience = values.Get(Audience), UserClaim = values.Get(UserClaim),
-            CertificateFile = values.Get(CertificateFile), ClockSkewMs = values.Get(ClockSkewMs),
+            CertificateFile = values.Get(CertificateFile), ClockSkewMs = values.Get(ClockSkewMs), AllowBuiltInUsers = values.Get(AllowBuiltInUsers),
         };
 }

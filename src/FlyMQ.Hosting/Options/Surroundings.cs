@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Network.Tls;
 
 namespace FlyMQ.Hosting.Options;
 
@@ -13,10 +14,35 @@ internal sealed record Surroundings(Func<string, bool> Exists, Func<string, IRea
 
     public static Surroundings None { get; } = new(_ => false, _ => []);
 
-    public static Surroundings OfMachine { get; } = new(Path.Exists, AddressesOf) { SourceTowards = SourceOfRouteTo };
+    public static Surroundings OfMachine { get; } =
+        new(Path.Exists, AddressesOf)
+        {
+            SourceTowards = SourceOfRouteTo,
+            NamesIn = NamesOfCertificate,
+            MachineName = Environment.MachineName,
+        };
 
     /// <summary>Returns this machine's address on its route to another; null if there is no route.</summary>
     public Func<IPAddress, IPAddress?> SourceTowards { get; init; } = _ => null;
+
+    /// <summary>Returns the names of the first certificate in a file; null if it cannot be read.</summary>
+    public Func<string, CertificateNames?> NamesIn { get; init; } = _ => null;
+
+    /// <summary>The machine's host name, without its domain.</summary>
+    public string MachineName { get; init; } = "";
+
+    private static CertificateNames? NamesOfCertificate(string path)
+    {
+        try
+        {
+            return new CertificateNames(CertificateFiles.CertificatesOf(path)[0]);
+        }
+        catch (InvalidDataException)
+        {
+            // The start and "flymq config check" read the file again, and say what is wrong with it.
+            return null;
+        }
+    }
 
     private static IPAddress? SourceOfRouteTo(IPAddress target)
     {

@@ -33,6 +33,10 @@ internal static class TlsKeys
         "principal_mapping_rules", Rules, PrincipalRules.Default,
         "Make the user's name of the subject of a client's certificate. The first rule that fits decides; DEFAULT takes the whole subject.", "ssl.principal.mapping.rules");
 
+    public static readonly OptionKey<bool> AllowBuiltInUsers = Section.Key(
+        "allow_built_in_users", OptionTypes.Boolean, false,
+        "Lets those rules give a certificate the names of the broker's own users admin and ANONYMOUS, with their rights. Without it such a client is refused.");
+
     public static TlsOptions Read(OptionValues values) => new()
     {
         CertificateFile = values.Get(CertificateFile),
@@ -42,6 +46,7 @@ internal static class TlsKeys
         ClientAuthoritiesFile = values.Get(ClientAuthoritiesFile),
         TrustMachineAuthorities = values.Get(TrustMachineAuthorities),
         PrincipalRules = values.Get(PrincipalMappingRules),
+        AllowBuiltInUsers = values.Get(AllowBuiltInUsers),
         ForAdmin = (values.Get(AdminKeys.Enabled) && values.Get(AdminKeys.Tls)) || (values.Get(SchemaKeys.Enabled) && values.Get(SchemaKeys.Tls)),
     };
 

@@ -13,7 +13,7 @@ namespace FlyMQ.Hosting.Running;
 /// <param name="NewPassword">The password that was made; null when it comes from the configuration.</param>
 internal sealed record AdminUser(UserImage User, string? NewPassword)
 {
-    public const string Name = "admin", FileName = "admin-password";
+    public const string Name = UserNames.Admin, FileName = "admin-password";
 
     private const int PasswordLength = 24;
 

@@ -228,6 +228,7 @@ internal static class HealthRules
     private static Problem? SecurityProblem(HealthFacts facts) => facts.Serving switch
     {
         { CertificateInvalidity: { } invalidity } => new Problem("certificate_invalid", OneLine(invalidity), Severe: false),
+        { MissingCertificateName: { } missing } => new Problem("certificate_name_missing", OneLine(missing), Severe: false),
         { ForeignCertificates: { } warning } => new Problem("machine_authorities", warning, Severe: false),
         _ => null,
     };

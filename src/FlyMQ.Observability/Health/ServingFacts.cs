@@ -96,6 +96,9 @@ public sealed record ServingFacts
     /// <summary>The reason why the broker's certificate is not valid now; null if it is, or there is none.</summary>
     internal string? CertificateInvalidity { get; init; }
 
+    /// <summary>A sentence about an advertised host that the certificate is not for; null if there is none.</summary>
+    internal string? MissingCertificateName { get; init; }
+
     /// <summary>The warning that any authority of the machine may issue the certificates of clients; null if there is no need for one.</summary>
     internal string? ForeignCertificates { get; init; }
 

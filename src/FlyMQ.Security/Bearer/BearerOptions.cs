@@ -15,6 +15,9 @@ public sealed record BearerOptions
     /// <summary>The claim that names the user.</summary>
     public string UserClaim { get; init; } = "sub";
 
+    /// <summary>Whether a token may name the users <c>admin</c> and <c>ANONYMOUS</c>.</summary>
+    public bool AllowBuiltInUsers { get; init; }
+
     /// <summary>A file with the certificates that the issuer's address is checked against; null for those that the machine trusts.</summary>
     public string? CertificateFile { get; init; }
 

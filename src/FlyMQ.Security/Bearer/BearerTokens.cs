@@ -82,6 +82,7 @@ public sealed class BearerTokens(BearerOptions options, Func<CancellationToken, 
         }).ConfigureAwait(false);
         // The header "crit" names extensions that a reader must understand (RFC 7515), and we know none.
         return result.IsValid && !token.TryGetHeaderValue<object>("crit", out _) && TokenFaults.UserOf(token, options) is { } user
+            && (options.AllowBuiltInUsers || !UserNames.IsBuiltIn(user))
             ? new TokenAnswer(user, token.ValidTo - now + skew)
             : Refuse(token, keys, now);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Security.Users;
 using Microsoft.IdentityModel.JsonWebTokens;
 
 namespace FlyMQ.Security.Bearer;
@@ -32,6 +33,8 @@ internal static class TokenFaults
                 "Its header demands extensions (crit), and the broker knows none.",
             _ when UserOf(token, options) is null =>
                 $"Its claim \"{options.UserClaim}\" names no user (security.oauth.user_claim). Its subject is {Quoted(token.Subject)}.",
+            _ when !options.AllowBuiltInUsers && UserOf(token, options) is { } user && UserNames.IsBuiltIn(user) =>
+                $"It names the broker's own user {user}. If the issuer's account is meant to have those rights, set security.oauth.allow_built_in_users.",
             _ => null,
         };
     }

@@ -101,7 +101,7 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
     [Theory]
     [InlineData("10.0.0.0/8", ErrorCode.None)]
     [InlineData("2001:db8::/32", ErrorCode.None)]
-    [InlineData("a-name", ErrorCode.None)]
+    [InlineData("a-name", ErrorCode.InvalidRequest)]
     [InlineData("", ErrorCode.InvalidRequest)]
     [InlineData("10.0.0.0/33", ErrorCode.InvalidRequest)]
     [InlineData("10.0.0.0/", ErrorCode.InvalidRequest)]
@@ -111,7 +111,7 @@ public sealed class AclApisTests(GuardedBroker broker) : IClassFixture<GuardedBr
     [InlineData("a-name/8", ErrorCode.InvalidRequest)]
     [InlineData("::/129", ErrorCode.InvalidRequest)]
     [InlineData("::ffff:10.0.0.0/104", ErrorCode.InvalidRequest)]
-    public async Task A_host_is_refused_if_it_is_empty_or_a_malformed_network(string host, ErrorCode expected)
+    public async Task A_host_is_refused_if_it_is_empty_or_a_name_or_a_malformed_network(string host, ErrorCode expected)
     {
         await using var client = await broker.ConnectAsync();
         var rule = Rule("User:anna", "by-host");

@@ -28,7 +28,7 @@ internal sealed class TestCertificates : IDisposable
     public static string KeyOf(string certificateFile) => Path.ChangeExtension(certificateFile, "key");
 
     /// <returns>The certificate's file. The key is beside it.</returns>
-    public string Issue(string file, string subject, TimeSpan lifetime, bool isClient = false, X509KeyUsageFlags? use = null, string? issuerUrl = null)
+    public string Issue(string file, string subject, TimeSpan lifetime, bool isClient = false, X509KeyUsageFlags? use = null, string? issuerUrl = null, string[]? hosts = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
@@ -45,8 +45,18 @@ internal sealed class TestCertificates : IDisposable
         }
 
         var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        names.AddDnsName("localhost");
+        foreach (var host in hosts ?? ["127.0.0.1", "localhost"])
+        {
+            if (IPAddress.TryParse(host, out var address))
+            {
+                names.AddIpAddress(address);
+            }
+            else
+            {
+                names.AddDnsName(host);
+            }
+        }
+
         request.CertificateExtensions.Add(names.Build());
         using var certificate = request.Create(_authority, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow + lifetime, RandomNumberGenerator.GetBytes(8));
         var path = Path.Combine(Folder, file);

@@ -28,6 +28,23 @@ public sealed class TlsCertificatesTests : IDisposable
         Assert.Equal(noCompressedCertificates, OpenSslContext.OptionsOfNew() & noCompressedCertificates);
     }
 
+    [Fact]
+    public void The_advertised_hosts_are_checked_at_the_start_and_at_each_renewal()
+    {
+        var file = _files.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30), hosts: ["d.test"]);
+        var options = new TlsOptions { CertificateFile = file, KeyFile = TestCertificates.KeyOf(file) };
+        using var log = new WarningLog(NullLogger.Instance);
+        using var certificates = new TlsCertificates(options, new NetworkEvents(log), new FakeTimeProvider(DateTimeOffset.UtcNow), advertised: ["d.test", "192.0.2.4"]);
+        Assert.StartsWith($"Clients are told to connect to 192.0.2.4, but the certificate in {file} is for d.test.", certificates.MissingName, StringComparison.Ordinal);
+        Assert.StartsWith(certificates.MissingName, Assert.Single(log.Lines), StringComparison.Ordinal);
+
+        using var renewed = new TlsCertificates(options, new NetworkEvents(NullLogger.Instance), _time, advertised: ["d.test"]);
+        Assert.Null(renewed.MissingName);
+        _files.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(60), hosts: ["e.test", "192.0.2.5"]);
+        _time.Advance(options.ReloadInterval);
+        Assert.Contains("is for e.test, 192.0.2.5.", renewed.MissingName, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("no certificate")]
     [InlineData("no key")]

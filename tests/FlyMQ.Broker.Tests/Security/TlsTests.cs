@@ -27,6 +27,19 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
     }
 
     [Fact]
+    public async Task A_certificate_does_not_make_its_client_the_brokers_admin()
+    {
+        var file = broker.Certificates.Issue("admin.pem", "CN=Admin,OU=sales", TimeSpan.FromDays(1), isClient: true);
+        await Assert.ThrowsAnyAsync<Exception>(async () =>
+        {
+            await using var client = await ConnectAsync(broker.Mutual, X509Certificate2.CreateFromPemFile(file, TestCertificates.KeyOf(file)));
+            await client.AskAsync(new ApiVersionsRequest(), 0);
+        });
+        Assert.DoesNotContain("admin in SSL mutual", broker.Logins);
+        Assert.Contains(broker.Logins, login => login.StartsWith("CN=Admin,OU=sales", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_client_without_a_certificate_of_the_authority_is_refused()
     {
         using var others = new TestCertificates();

@@ -248,6 +248,19 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Equal(user, (await CheckAsync(new BearerTokens(options, _ => Task.FromResult(_keys), _failures.Add, _time), IPAddress.Loopback, Token())).User);
     }
 
+    [Theory]
+    [InlineData("admin")]
+    [InlineData("ANONYMOUS")]
+    public async Task A_token_names_a_user_of_the_broker_only_if_that_is_allowed(string user)
+    {
+        var refused = await CheckAsync(_tokens, IPAddress.Loopback, Token(subject: user));
+        Assert.Null(refused.User);
+        Assert.Contains("set security.oauth.allow_built_in_users", refused.Refusal, StringComparison.Ordinal);
+
+        var options = new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq", AllowBuiltInUsers = true };
+        Assert.Equal(user, (await CheckAsync(new BearerTokens(options, _ => Task.FromResult(_keys), _failures.Add, _time), IPAddress.Loopback, Token(subject: user))).User);
+    }
+
     public void Dispose() => _key.Dispose();
 
     private sealed class Failures : IAuthenticationObserver

@@ -86,6 +86,7 @@ public sealed partial class MachineAuthoritiesTests : IDisposable
                 ["FLYMQ_SECURITY_TLS_CERTIFICATE_FILE"] = certificate,
                 ["FLYMQ_SECURITY_TLS_KEY_FILE"] = TestCertificates.KeyOf(certificate),
                 ["FLYMQ_SECURITY_TLS_CLIENT_AUTH"] = "required",
+                ["FLYMQ_SECURITY_TLS_ALLOW_BUILT_IN_USERS"] = "true",
                 ["FLYMQ_SECURITY_TLS_PRINCIPAL_MAPPING_RULES"] = "RULE:^CN=(.*)$/$1/",
             },
         };

@@ -43,6 +43,7 @@ public sealed class HealthRulesTests
         new("threads wait, and no probe has told of the disk", Well with { Stalls = new(Stuck, Stuck, Stuck), Probe = ProbeFacts.None }, null, null, "healthy"),
         new("threads that ended with the drain", Well with { Phase = HealthPhase.Draining, Stalls = new(Stuck, Stuck, Stuck) }, null, "draining", "unhealthy"),
 
+        new("the certificate is for another host", Well with { Serving = Serving with { MissingCertificateName = "It is for b." } }, null, null, "degraded"),
         new("the certificate has expired", Well with { Serving = Serving with { CertificateInvalidity = "It expired." } }, null, null, "degraded"),
         new("no leader", Well with { Serving = Serving with { LeaderId = null } }, null, "no_leader", "unhealthy"),
         new("fenced by the cluster", Well with { Serving = Serving with { Fenced = true } }, null, "fenced", "unhealthy"),

@@ -61,6 +61,8 @@ public sealed class OptionReachTests
         To(OAuthKeys.Issuer, o => o.OAuth.Issuer),
         To(OAuthKeys.Audience, o => o.OAuth.Audience),
         To(OAuthKeys.UserClaim, o => o.OAuth.UserClaim),
+        To(OAuthKeys.AllowBuiltInUsers, o => o.OAuth.AllowBuiltInUsers),
+        To(TlsKeys.AllowBuiltInUsers, o => o.Tls.AllowBuiltInUsers),
         To(OAuthKeys.CertificateFile, o => o.OAuth.CertificateFile),
         To(OAuthKeys.ClockSkewMs, o => o.OAuth.ClockSkewMs),
         To(TlsKeys.CertificateFile, o => o.Tls.CertificateFile),

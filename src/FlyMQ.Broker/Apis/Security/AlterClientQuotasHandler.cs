@@ -51,7 +51,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
         var (entries, changes, unchanged) = (new List<Entry>(request.Entries.Count), new List<Accepted>(), new List<Accepted>());
         foreach (var asked in request.Entries)
         {
-            var (change, refusal) = Judge(asked);
+            var (change, refusal) = Judge(asked, image);
             refusal ??= seen.Add(change!.Entity) ? null : $"Ignoring duplicate entity {change.Entity}";
             entries.Add(EntryOf(asked, refusal is null ? ErrorCode.None : ErrorCode.InvalidRequest, refusal));
             if (refusal is null && !request.ValidateOnly)
@@ -63,7 +63,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
         return (entries, changes, unchanged);
     }
 
-    private static (QuotaChange? Change, string? Refusal) Judge(AlterClientQuotasRequest.EntryData asked)
+    private static (QuotaChange? Change, string? Refusal) Judge(AlterClientQuotasRequest.EntryData asked, ClusterImage image)
     {
         var (entity, refusal) = QuotaRules.EntityOf(asked.Entity.Select(e => (e.EntityType, e.EntityName)));
         if (entity is null)
@@ -74,7 +74,7 @@ internal sealed class AlterClientQuotasHandler(IMetadataQuorum metadata, Audited
         // As in Kafka, removing an unknown key succeeds. The key is left out of the change, so that a client cannot fill the metadata log and the audit trail with such keys.
         refusal = asked.Ops.DistinctBy(o => o.Key).Count() < asked.Ops.Count
             ? "A quota cannot be altered twice in the same entry"
-            : asked.Ops.Select(o => o.Remove ? null : QuotaRules.Refusal(entity, o.Key, o.Value)).FirstOrDefault(r => r is not null);
+            : asked.Ops.Select(o => o.Remove ? null : QuotaRules.Refusal(entity, o.Key, o.Value) ?? NameMistakes.InQuota(entity, image)).FirstOrDefault(r => r is not null);
         return (new QuotaChange(entity, [.. asked.Ops.Where(o => QuotaKeys.IsKnown(o.Key)).Select(o => (o.Key, o.Remove ? (double?)null : o.Value))]), refusal);
     }
 

@@ -71,7 +71,7 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
         foreach (var upsertion in request.Upsertions)
         {
             var mechanism = (ScramMechanism)upsertion.Mechanism;
-            yield return (upsertion.Name, upsertion.Mechanism, Judge(upsertion), () => new ScramChange(
+            yield return (upsertion.Name, upsertion.Mechanism, Judge(image, upsertion), () => new ScramChange(
                 upsertion.Name, mechanism, ScramHash.Credential(mechanism, upsertion.SaltedPassword, upsertion.Salt, upsertion.Iterations)));
         }
     }
@@ -96,9 +96,10 @@ internal sealed class AlterUserScramCredentialsHandler(IMetadataQuorum metadata,
             ? (ErrorCode.ResourceNotFound, "Attempt to delete a user credential that does not exist")
             : null);
 
-    private static (ErrorCode Error, string Message)? Judge(AlterUserScramCredentialsRequest.ScramCredentialUpsertion upsertion) =>
+    private static (ErrorCode Error, string Message)? Judge(ClusterImage image, AlterUserScramCredentialsRequest.ScramCredentialUpsertion upsertion) =>
         JudgeNames(upsertion.Name, upsertion.Mechanism) ?? upsertion switch
         {
+            _ when NameMistakes.InUser(upsertion.Name, image) is { } mistake => (ErrorCode.UnacceptableCredential, mistake),
             { Iterations: < ScramHash.FewestIterations } => (ErrorCode.UnacceptableCredential, "Too few iterations"),
             { Iterations: > ScramHash.MaxIterations } => (ErrorCode.UnacceptableCredential, "Too many iterations"),
             { Salt.Length: 0 or > LongestSalt } => (ErrorCode.UnacceptableCredential, $"The salt has {upsertion.Salt.Length} bytes; accepted: 1 to {LongestSalt}"),

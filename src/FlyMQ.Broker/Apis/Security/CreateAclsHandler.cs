@@ -75,9 +75,9 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
         }
     }
 
-    private static (AclRule Rule, Result Result) Judge(AclRule rule)
+    private (AclRule Rule, Result Result) Judge(AclRule rule)
     {
-        var problem = AclMapping.Problem(rule);
+        var problem = AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, metadata.Image);
         return (rule, new Result { ErrorCode = problem is null ? ErrorCode.None : ErrorCode.InvalidRequest, ErrorMessage = problem });
     }
 }

@@ -19,15 +19,19 @@ internal sealed class TlsCertificates : IDisposable
     private readonly NetworkEvents _events;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
+    private readonly IReadOnlyList<string> _advertised;
     private volatile Loaded _now;
     private byte[]? _refused;
     private Loaded? _waiting;
     private string? _warned;
+    private Loaded? _namesChecked;
 
+    /// <param name="advertised">The hosts that clients of listeners with TLS are told to connect to.</param>
     /// <exception cref="InvalidDataException">A file cannot be read or used; the message names it.</exception>
-    public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time, bool sharesProcess = false)
+    public TlsCertificates(TlsOptions options, NetworkEvents events, TimeProvider time, bool sharesProcess = false, IReadOnlyList<string>? advertised = null)
     {
         (_options, _events, _time) = (options, events, time);
+        _advertised = advertised ?? [];
         if (!sharesProcess)
         {
             // It holds for all TLS of the process, and cannot be undone.
@@ -44,6 +48,9 @@ internal sealed class TlsCertificates : IDisposable
 
     /// <summary>The reason why the broker's chain is not valid now, as a sentence; null if it is.</summary>
     public string? Invalidity => _now.Validity.ProblemAt(_time.GetUtcNow());
+
+    /// <summary>A sentence about an advertised host that the certificate is not for; null if it is for all.</summary>
+    public string? MissingName => _now.MissingName;
 
     /// <summary>Whether a listener asks its clients for certificates.</summary>
     public bool AsksClients(bool hasSasl) => !hasSasl && _options.ClientCertificates != ClientCertificates.None;
@@ -183,6 +190,12 @@ internal sealed class TlsCertificates : IDisposable
         }
 
         _warned = invalidity;
+        if (!ReferenceEquals(_now, _namesChecked) && MissingName is { } missing)
+        {
+            _events.CertificateInvalid(missing);
+        }
+
+        _namesChecked = _now;
     }
 
     /// <summary>A hash over all files: a new certificate may be as long and as old as the one before.</summary>
@@ -209,9 +222,14 @@ internal sealed class TlsCertificates : IDisposable
             new ChainValidity(_options.CertificateFile!, [context.TargetCertificate, .. context.IntermediateCertificates]),
             new SslServerAuthenticationOptions { ServerCertificateContext = context, ApplicationProtocols = [SslApplicationProtocol.Http11] },
             context,
-            new ClientAuthorities(authorities, _time));
+            new ClientAuthorities(authorities, _time),
+            MissingNameOf(new CertificateNames(context.TargetCertificate)));
     }
 
+    private string? MissingNameOf(CertificateNames names) => _advertised.FirstOrDefault(host => !names.Covers(host)) is { } missing
+        ? $"Clients are told to connect to {missing}, but the certificate in {_options.CertificateFile} is for {names}. Put one of its names into advertised_listeners, or get a certificate for {missing}."
+        : null;
+
     private sealed record Loaded(
-        byte[] Contents, ChainValidity Validity, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities);
+        byte[] Contents, ChainValidity Validity, SslServerAuthenticationOptions ForHttp, SslStreamCertificateContext Context, ClientAuthorities Authorities, string? MissingName);
 }

@@ -28,6 +28,9 @@ public sealed record TlsOptions
     /// <summary>Make a user's name of the certificate's subject.</summary>
     public PrincipalRules PrincipalRules { get; init; } = PrincipalRules.Default;
 
+    /// <summary>Whether those rules may give the names <c>admin</c> and <c>ANONYMOUS</c>.</summary>
+    public bool AllowBuiltInUsers { get; init; }
+
     /// <summary>Whether the admin API uses the certificate, too.</summary>
     public bool ForAdmin { get; init; }
 

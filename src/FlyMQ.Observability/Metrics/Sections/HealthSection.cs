@@ -32,7 +32,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
         ("connections", static c => c.Connections, ["connections_at_limit"]),
         ("threadpool", static c => c.Threadpool, ["threadpool_starved"]),
         ("canary", static c => c.Canary, ["canary_failed"]),
-        ("security", static c => c.Security, ["certificate_invalid", "machine_authorities"]),
+        ("security", static c => c.Security, ["certificate_invalid", "certificate_name_missing", "machine_authorities"]),
         ("listeners", static c => c.Listeners, OfListeners),
     ];
 

@@ -81,6 +81,22 @@ public sealed class AccessRulesTests
     }
 
     [Fact]
+    public void A_rule_that_matches_nobody_is_copied_with_a_note()
+    {
+        var (ofGroup, findings) = (
+            Read with
+            {
+                Principal = "Group:team",
+                Permission = AclPermission.Deny,
+            },
+            new Findings()
+        );
+
+        Assert.Equal([ofGroup, Read], AccessRules.Acls([Read, ofGroup], ["orders"], [], findings)!.Order());
+        Assert.Equal("acls_unmatched", Assert.Single(findings.Notes).Reason);
+    }
+
+    [Fact]
     public void No_rule_is_copied_without_one_that_denies()
     {
         var findings = new Findings();
