@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the notices of all that some projects embed: the packages of their lock files, and the console's libraries.
+# Prints the notices of all that some projects embed: the packages of their lock files, the console's libraries and Google's .proto files.
 # It fails for a package whose licence it has no text for. The projects have to be restored.
 #   eng/packages/notices.sh [--runtime RID] PROJECT...    --runtime adds .NET itself, which native programs contain
 set -euo pipefail
@@ -61,6 +61,10 @@ packages=$(
   if grep -qi '"flymq.admin"' "${locks[@]}"; then
     echo "Vizor.ECharts $(property EChartsPackageVersion)"
     echo "BootstrapBlazor.FontAwesome $(property FontAwesomePackageVersion)"
+  fi
+  if grep -qi '"flymq.schemas"' "${locks[@]}"; then
+    echo "Google.Protobuf.Tools $(property ProtobufPackageVersion)"
+    echo "Google.Api.CommonProtos $(property CommonProtosPackageVersion)"
   fi
   if [ -n "$runtime" ]; then
     release=$(locked src/FlyMQ.Server/packages.native.lock.json | awk '$1 == "Microsoft.DotNet.ILCompiler" { print $2; exit }')

@@ -34,12 +34,16 @@ internal abstract class ParsedSchema
     }
 
     /// <summary>
-    /// The text by which the registry knows the schema. Two schemas with the same text are the same, so a change of
-    /// what is printed gives stored schemas a second id.
+    /// The text that the registry stores. Two schemas with the same text have one id, so a change of what is printed
+    /// gives a stored schema a second id in the next subject that takes it.
     /// </summary>
-    /// <param name="normalize">Also sorts what has no order, and qualifies names.</param>
+    /// <param name="normalize">Also sorts what has no order.</param>
     /// <exception cref="SchemaException">The text would be too long.</exception>
     public abstract string Print(bool normalize);
+
+    /// <summary>A text that all spellings of the schema share. It is never stored, so a release may change it.</summary>
+    /// <exception cref="SchemaException">The text would be too long.</exception>
+    public abstract string PrintMeaning();
 
     /// <summary>The reasons why this schema cannot read what another one has written; empty if it can.</summary>
     /// <exception cref="SchemaException">The comparison is past its budget.</exception>

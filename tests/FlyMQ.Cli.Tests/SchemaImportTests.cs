@@ -105,7 +105,7 @@ public sealed class SchemaImportTests : IAsyncLifetime
                 ["/subjects?deleted=true&offset=2"] = "['free',':.eu:x']",
                 ["/subjects?deleted=true&offset=4"] = "[]",
                 ["/config/free?defaultToGlobal=false"] =
-                    "{'compatibilityLevel':'FORWARD','compatibilityGroup':'major'}",
+                    "{'compatibilityLevel':'FORWARD','compatibilityGroup':'major','validateFields':true,'validateRules':false,'validateNewSchemas':false}",
             },
             ("taken", 1, RecordOf("Base"), ""),
             ("user", 2, Holding("User", "Base"), ",'references':[{'name':'Base','subject':'taken','version':1}]"),
@@ -130,12 +130,19 @@ public sealed class SchemaImportTests : IAsyncLifetime
                     StringComparison.Ordinal
                 ),
             line => Assert.Equal("Version 1 of user: It refers to version 1 of taken, which was not copied.", line),
-            line => Assert.Equal("The settings of free: This registry does not have compatibilityGroup.", line),
+            line =>
+                Assert.Equal(
+                    "The settings of free: This registry does not have compatibilityGroup, validateFields.",
+                    line
+                ),
             line => Assert.Equal("Added 1 version, and soft-deleted 0. Here already: 0. Refused: 4.", line)
         );
         Assert.Equal("['free','taken']", await _here.AskAsync("GET /subjects"));
         Assert.Equal(RecordOf("db-1.Row"), await _here.AskAsync("GET /schemas/ids/3/schema"));
-        Assert.Equal("{'compatibilityLevel':'FORWARD'}", await _here.AskAsync("GET /config/free"));
+        Assert.Equal(
+            "{'compatibilityLevel':'FORWARD','validateNewSchemas':false}",
+            await _here.AskAsync("GET /config/free")
+        );
 
         var wrongPath = await _target.TryAsync(
             $"schemas import --from {url.Replace("//", "//key:s%40cret@", StringComparison.Ordinal)}/other"
@@ -167,7 +174,7 @@ public sealed class SchemaImportTests : IAsyncLifetime
     private static string Holding(string name, string type) =>
         $"{{'type':'record','name':'{name}','fields':[{{'name':'f','type':'{type}'}}]}}";
 
-    /// <summary>A registry under the path /registry that asks for a password. Each subject has one version.</summary>
+    /// <summary>A registry under the path /registry that asks for a password, and for the header without which guids are left out. Each subject has one version.</summary>
     private static async Task<WebApplication> StartSourceAsync(
         Dictionary<string, string> answers,
         params (string Subject, int Id, string Schema, string More)[] subjects
@@ -190,6 +197,7 @@ public sealed class SchemaImportTests : IAsyncLifetime
             );
             context.Response.StatusCode =
                 context.Request.Headers.Authorization != $"Basic {Convert.ToBase64String("key:s@cret"u8)}" ? 401
+                : context.Request.Headers["Confluent-Accept-Unknown-Properties"] != "true" ? 400
                 : answer is null ? 404
                 : 200;
             return context.Response.WriteAsync(Quoted(answer ?? "{}"));

@@ -91,6 +91,46 @@ public sealed class SerializerTests(SharedRegistry shared)
         Assert.Equal([0, 0, 0, (byte)(id >> 8), (byte)id, 2], bytes);
     }
 
+    [Theory]
+    [InlineData(SchemaIdSerializerStrategy.Prefix)]
+    [InlineData(SchemaIdSerializerStrategy.Header)]
+    public async Task A_rule_goes_on_masking_after_a_producer_with_default_settings_has_written(
+        SchemaIdSerializerStrategy strategy
+    )
+    {
+        const string address = "{'type':'record','name':'Address','namespace':'shop','fields':[]}";
+        static string Fields(string to) => $"{{'name':'card','type':'string'}},{{'name':'to','type':['null',{to}]}}";
+        using var registry = NewClient();
+        await shared.Client.RegisterAsync($"{_topic}-address", address);
+        await shared.Client.RegisterAsync(
+            $"{_topic}-value",
+            $"{{'type':'record','name':'Order','namespace':'shop','fields':[{Fields("'Address'")}]}}",
+            $"'references':[{{'name':'shop.Address','subject':'{_topic}-address','version':1}}],"
+                + "'ruleSet':{'domainRules':[{'name':'mask','kind':'TRANSFORM','mode':'WRITE','type':'MASK'}]}"
+        );
+        var rules = new RuleRegistry();
+        rules.RegisterExecutor(new Masking());
+        Task WriteAsync(string card, AvroSerializerConfig config)
+        {
+            config.SchemaIdStrategy = strategy;
+            return ProduceAsync(
+                new AvroSerializer<GenericRecord>(registry, config, rules),
+                Order(Fields(address), card, null!)
+            );
+        }
+
+        await WriteAsync("1", new());
+        await WriteAsync("2", new() { AutoRegisterSchemas = false });
+        await WriteAsync("4111111111111111", new() { AutoRegisterSchemas = false, UseLatestVersion = true });
+
+        using var other = NewClient();
+        Assert.Equal(
+            ["1", "2", "1111"],
+            Consume(new AvroDeserializer<GenericRecord>(other), count: 3).Select(order => (string)order["card"])
+        );
+        Assert.Equal([1], await other.GetSubjectVersionsAsync($"{_topic}-value"));
+    }
+
     [Fact]
     public async Task The_client_of_the_registry_reads_every_answer()
     {
@@ -182,6 +222,26 @@ public sealed class SerializerTests(SharedRegistry shared)
         ).SetValueDeserializer(deserializer.AsSyncOverAsync()).SetLogHandler((_, _) => { }).Build();
         consumer.Assign(new TopicPartitionOffset(_topic, 0, Offset.Beginning));
         return [.. Enumerable.Range(0, count).Select(_ => consumer.Consume(TimeSpan.FromMinutes(3)).Message.Value)];
+    }
+
+    /// <summary>Keeps the last four digits of a card.</summary>
+    private sealed class Masking : IRuleExecutor
+    {
+        public string Type() => "MASK";
+
+        public Task<object> Transform(RuleContext ctx, object message)
+        {
+            var order = (GenericRecord)message;
+            order.Add("card", string.Concat(((string)order["card"]).TakeLast(4)));
+            return Task.FromResult(message);
+        }
+
+        public void Configure(
+            IEnumerable<KeyValuePair<string, string>> config,
+            ISchemaRegistryClient? client = null
+        ) { }
+
+        public void Dispose() { }
     }
 
     public sealed class First

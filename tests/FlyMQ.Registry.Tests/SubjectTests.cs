@@ -136,15 +136,11 @@ public sealed class SubjectTests(SharedRegistry shared)
     }
 
     [Fact]
-    public async Task Normalising_finds_a_schema_whose_keys_have_another_order()
+    public async Task Normalising_finds_a_schema_whose_keys_have_another_order_and_stores_a_new_one_sorted()
     {
         var (one, other) = ($"{{'type':'string','title':'{_name}'}}", $"{{'title':'{_name}','type':'string'}}");
         var first = await _registry.RegisterAsync(_name, one, "'schemaType':'JSON'");
 
-        Assert.Equal(
-            40403,
-            (await _registry.SendAsync($"POST /subjects/{_name}", BodyOf(other, "'schemaType':'JSON'"))).Code
-        );
         Assert.Equal(
             first.Id,
             (

@@ -21,16 +21,30 @@ public sealed class AvroTests
     public void It_prints_without_spaces_and_with_the_keys_of_Java(string text, string printed) =>
         Assert.Equal(Some.Quoted(printed), Avro(text).Print(normalize: false));
 
-    [Fact]
-    public void Normalising_sorts_properties_and_qualifies_names() =>
+    [Theory]
+    [InlineData(
+        "{'type':'error','name':'a.R','doc':'','aliases':['Z','b.A','B'],'n':0,'m':{'b':2,'a':1},'fields':[{'name':'z','type':['null','a.R']}]}",
+        "{'type':'record','name':'R','namespace':'a','fields':[{'name':'z','type':['null','R']}],'m':{'a':1,'b':2},'n':0,'aliases':['B','Z','b.A']}"
+    )]
+    [InlineData(
+        "{'type':'bytes','scale':2,'connect.name':'D','precision':4,'logicalType':'decimal'}",
+        "{'type':'bytes','logicalType':'decimal','precision':4,'scale':2,'connect.name':'D'}"
+    )]
+    public void The_normal_form_is_that_of_Java(string text, string normal) =>
+        Assert.Equal(Some.Quoted(normal), Avro(text).Print(normalize: true));
+
+    [Theory]
+    [InlineData("'double'", "1", "1.0")]
+    [InlineData("'double'", "'2.50'", "2.5")]
+    [InlineData("'float'", "0.1", "0.1")]
+    [InlineData("'float'", "'NaN'", "'NaN'")]
+    [InlineData("['double','null']", "12000000", "1.2E7")]
+    [InlineData("{'type':'map','values':'double'}", "{'b':-0.0001,'a':0}", "{'a':0.0,'b':-1.0E-4}")]
+    [InlineData("['long','double']", "1", "1")]
+    public void A_default_has_one_normal_spelling(string type, string written, string normal) =>
         Assert.Equal(
-            Some.Quoted(
-                "{'type':'record','name':'a.R','fields':[{'name':'z','type':['null','a.R']},{'name':'y','type':'int'}],'m':{'a':1,'b':2},'n':0}"
-            ),
-            Avro(
-                    "{'type':'record','name':'R','namespace':'a','n':0,'m':{'b':2,'a':1},'fields':[{'name':'z','type':['null','R']},{'name':'y','type':'int'}]}"
-                )
-                .Print(normalize: true)
+            Some.Quoted(Record($"{{'name':'a','type':{type},'default':{normal}}}")),
+            Avro(Record($"{{'name':'a','type':{type},'default':{written}}}")).Print(normalize: true)
         );
 
     [Theory]
@@ -63,6 +77,11 @@ public sealed class AvroTests
     [InlineData("{'name':'a-b','type':'int'}", "the name 'a-b'")]
     [InlineData("{'name':'größe','type':['null','string'],'default':'x'}", null)]
     [InlineData("{'name':'a','type':{'type':'array','items':'R'},'default':[{}]}", null)]
+    [InlineData("{'name':'a','type':'double','default':'0.0'}", null)]
+    [InlineData("{'name':'a','type':'float','default':' 1.5f'}", null)]
+    [InlineData("{'name':'a','type':'double','default':'none'}", "default of the field 'a'")]
+    [InlineData("{'name':'a','type':{'type':'fixed','name':'F','size':16},'default':''}", null)]
+    [InlineData("{'name':'a','type':{'type':'enum','name':'E','symbols':['A']},'default':'B'}", null)]
     public void Wrong_names_and_defaults_are_flaws(string field, string? flaw)
     {
         var found = Avro(Record(field)).Flaw;

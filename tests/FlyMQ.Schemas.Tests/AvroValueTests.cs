@@ -11,8 +11,9 @@ public sealed class AvroValueTests
 
     [Theory]
     [InlineData("'bytes'", "00ff", "'AP8='")]
-    [InlineData(Money, "04 04e2", "12.50")]
-    [InlineData(Money, "02 ff", "-0.01")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':3}", "0207", "519")]
+    [InlineData(Money, "04e2", "12.50")]
+    [InlineData(Money, "ff", "-0.01")]
     [InlineData("{'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':4}", "ffff38", "-200")]
     [InlineData("{'type':'int','logicalType':'date'}", "01", "'1969-12-31'")]
     [InlineData(Millis, "01", "'1969-12-31T23:59:59.999Z'")]

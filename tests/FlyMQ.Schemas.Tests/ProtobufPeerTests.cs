@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using FlyMQ.Schemas.Protobuf;
 using Google.Protobuf.Reflection;
 
@@ -21,14 +22,6 @@ public sealed class ProtobufPeerTests
     );
 
     public static TheoryData<string> Files => [.. Paths];
-
-    // Of descriptor.proto only the options are built in.
-    public static TheoryData<string> BuiltIn =>
-        [
-            .. Paths.Where(path =>
-                BuiltInImports.TextOf(path) is not null && !path.EndsWith("descriptor.proto", StringComparison.Ordinal)
-            ),
-        ];
 
     [Theory]
     [MemberData(nameof(Files))]
@@ -80,46 +73,29 @@ public sealed class ProtobufPeerTests
 
         Assert.Null(ours.Flaw);
         Assert.Equal(Outline(theirs.Files[0]), Outline(Deserialize(ours.Serialize())));
-        // The descriptor lacks the options that only Google's compiler reads.
-        var withoutThose = ParsedSchema.Parse(new(SchemaFormat.Protobuf, ours.Serialize(), source.References));
-        Assert.Equal(withoutThose.Print(normalize: false), fromDescriptor.Print(normalize: false));
+        var fromOurs = ParsedSchema.Parse(new(SchemaFormat.Protobuf, ours.Serialize(), source.References));
+        Assert.Equal(PrintedForLibraries(fromOurs), PrintedForLibraries(fromDescriptor));
     }
 
-    [Theory]
-    [MemberData(nameof(BuiltIn))]
-    public void A_built_in_import_has_the_fields_of_the_real_file(string path)
-    {
-        var ours = (ProtobufSchema)Some.Exactly(SchemaFormat.Protobuf, BuiltInImports.TextOf(path)!);
+    [Fact]
+    public void Each_of_its_files_for_which_serializers_send_no_reference_is_built_in() =>
+        Assert.All(Paths.Where(BuiltInImports.Covers), path =>
+        {
+            var ours = (ProtobufSchema)Some.Exactly(SchemaFormat.Protobuf, BuiltInImports.TextOf(path)!);
 
-        Assert.Equal(Outline(Parse(path).Files[0]).Order(), Outline(Deserialize(ours.Serialize())).Order());
-    }
+            Assert.Null(ours.Flaw);
+            Assert.Empty(Outline(Parse(path).Files[0]).Except(Outline(Deserialize(ours.Serialize()))));
+        });
 
-    [Theory]
-    [InlineData("FileOptions")]
-    [InlineData("MessageOptions")]
-    [InlineData("FieldOptions")]
-    [InlineData("OneofOptions")]
-    [InlineData("ExtensionRangeOptions")]
-    [InlineData("EnumOptions")]
-    [InlineData("EnumValueOptions")]
-    [InlineData("ServiceOptions")]
-    [InlineData("MethodOptions")]
-    [InlineData("FeatureSet")]
-    public void The_standard_options_have_their_real_numbers_and_types(string kind)
-    {
-        const string path = "google/protobuf/descriptor.proto";
-        var ours = Deserialize(
-            ((ProtobufSchema)Some.Exactly(SchemaFormat.Protobuf, BuiltInImports.TextOf(path)!)).Serialize()
-        );
-        static IEnumerable<string> Of(FileDescriptorProto file, string kind) =>
-            Outline(file.MessageTypes.Single(message => message.Name == kind), "");
-
-        Assert.Empty(
-            Of(ours, kind)
-                .Except(Of(Parse(path).Files[0], kind))
-                .Except(["FileOptions.OptimizeMode OPTIMIZE_MODE_UNKNOWN 0"])
-        );
-    }
+    /// <summary>The other library's descriptors lack the options that only Google's compiler reads.</summary>
+    private static string PrintedForLibraries(ParsedSchema schema) =>
+        Regex
+            .Replace(
+                schema.Print(normalize: false),
+                @"(, )?(declaration|edition_defaults|feature_support) = \{[^}]*\}",
+                ""
+            )
+            .Replace(" []", "", StringComparison.Ordinal);
 
     private static string TextOf(string path) =>
         new StreamReader(

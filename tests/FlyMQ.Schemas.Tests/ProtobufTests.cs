@@ -140,7 +140,23 @@ public sealed class ProtobufTests
     [InlineData("sint32 a = 1;", "int32 a = 1;", "FIELD_SCALAR_KIND_CHANGED /M/a")]
     [InlineData("float a = 1;", "fixed32 a = 1;", "FIELD_SCALAR_KIND_CHANGED /M/a")]
     [InlineData("bytes a = 1;", "N a = 1;", "FIELD_KIND_CHANGED /M/a")]
-    [InlineData("M a = 1;", "N a = 1;", "FIELD_NAMED_TYPE_CHANGED /M/a")]
+    [InlineData("K a = 1; message K { int64 k = 1; } message L {}", "L a = 1; message L { int32 l = 1; }", "")]
+    [InlineData(
+        "K a = 1; message K { string k = 1; } message L {}",
+        "L a = 1; message L { int32 l = 1; }",
+        "FIELD_SCALAR_KIND_CHANGED /M.K/k"
+    )]
+    [InlineData(
+        "map<string, int32> a = 1; message P {}",
+        "repeated P a = 1; message P { string k = 1; int32 v = 2; }",
+        ""
+    )]
+    [InlineData("oneof p { int32 a = 1; }", "oneof o { int32 a = 1; int32 b = 2; }", "ONEOF_FIELD_REMOVED /M/p")]
+    [InlineData(
+        "oneof o { int32 b = 2; } oneof p { int32 a = 1; }",
+        "oneof o { int32 a = 1; } oneof p { int32 b = 2; }",
+        ""
+    )]
     [InlineData("repeated int32 a = 1;", "int32 a = 1;", "FIELD_NUMERIC_LABEL_CHANGED /M/a")]
     [InlineData(
         "repeated string a = 1; N b = 2; optional int32 c = 3;",

@@ -12,6 +12,15 @@ namespace FlyMQ.Admin.Registry;
 /// <param name="IsNormalized">It stands for every schema with its normal form.</param>
 internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNormalized)
 {
+    /// <summary>That of the request as it was sent.</summary>
+    public required SchemaMeaning Meaning { get; init; }
+
+    /// <summary>
+    /// The request as it was sent, and then with what it inherits, if that differs. The fingerprint is the normal one if
+    /// the request is normalised.
+    /// </summary>
+    public required IReadOnlyList<(Guid Fingerprint, Guid Attached)> Readings { get; init; }
+
     /// <summary>Finds the versions that a request refers to. It does not parse.</summary>
     /// <exception cref="RegistryError">One does not exist.</exception>
     public static ImmutableArray<StoredReference> ReferencesOf(SchemaImage image, SchemaRequest request) =>
@@ -38,27 +47,33 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
             $"Invalid schema: The reference {SchemaException.Quote(name)} is to version {target.Version} of {SchemaException.Quote(target.Subject)}, which does not exist."
         );
 
-    /// <param name="isImport">The text and the guid stay as they are given.</param>
+    /// <param name="isImport">The text and the guid stay as they are given, and nothing is inherited.</param>
+    /// <param name="subject">The one whose next version it would be; null for one without versions.</param>
     /// <exception cref="SchemaException">The schema is not valid.</exception>
     public static Candidate Of(
         SchemaImage image,
-        SchemaRequest request,
+        SchemaRequest sent,
         ImmutableArray<StoredReference> references,
         bool normalize,
-        bool isImport
+        bool isImport,
+        SubjectImage? subject = null
     )
     {
+        var request = isImport || subject is null ? sent : sent.In(image, subject);
         var parsed = Parse(image, request, references);
+        var isDescriptor = parsed is ProtobufSchema && ProtobufSchema.IsDescriptor(request.Text);
+        if (isImport && isDescriptor && parsed.Flaw is { } loss)
+        {
+            throw new SchemaException(loss);
+        }
+
         var printed = parsed.Print(normalize);
         ImmutableArray<StoredReference> sorted =
         [
             .. references.Distinct().OrderBy(reference => reference.Name, StringComparer.Ordinal),
         ];
         references = normalize && !isImport ? sorted : references;
-        var text =
-            isImport && !(parsed is ProtobufSchema && ProtobufSchema.IsDescriptor(request.Text))
-                ? request.Text
-                : printed;
+        var text = isImport && !isDescriptor ? request.Text : printed;
         var bytes = Encoding.UTF8.GetBytes(text);
         var fingerprint = SchemaIdentity.FingerprintOf(request, printed, references);
         var schema = new StoredSchema
@@ -75,25 +90,28 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
             Metadata = request.Metadata,
             RuleSet = request.RuleSet,
         };
-        return new Candidate(schema, parsed.Flaw, normalize);
+        return new Candidate(isImport ? AsImported(image, request, schema, bytes) : schema, parsed.Flaw, normalize)
+        {
+            Meaning = SchemaMeaning.Of(parsed, sent.Metadata, sent.RuleSet),
+            Readings =
+            [
+                .. new[] { sent, request }
+                    .Distinct()
+                    .Select(one =>
+                        (
+                            SchemaIdentity.FingerprintOf(one, printed, references),
+                            SchemaMeaning.AttachedOf(one.Metadata, one.RuleSet)
+                        )
+                    ),
+            ],
+        };
     }
 
     public static ComparisonOptions OptionsOf(RegistrySettings settings) => new(Matches, settings.IsLenient);
 
-    /// <summary>The newest of a subject's versions that has this schema; null if none has. It does not parse.</summary>
-    public SchemaVersion? VersionIn(SchemaImage image, string subject, bool includesDeleted) =>
-        image
-            .SubjectOf(subject)
-            .Versions.Values.Where(version => includesDeleted || !version.IsDeleted)
-            .Where(version =>
-                image.Schemas[version.Id] is var stored
-                && (
-                    IsNormalized
-                        ? stored.NormalFingerprint == Schema.NormalFingerprint
-                        : stored.Fingerprint == Schema.Fingerprint
-                )
-            )
-            .MaxBy(version => (!version.IsDeleted, version.Number));
+    /// <summary>Why it cannot be newly registered; null if it can. No setting lets an option of Protobuf be lost.</summary>
+    public string? FlawUnder(RegistrySettings settings) =>
+        settings.ValidatesNewSchemas || Schema.Format == (byte)SchemaFormat.Protobuf ? Flaw : null;
 
     /// <summary>The reasons why it may not follow a version. It is parsed from its stored form, so that nothing is stored that cannot be read again.</summary>
     /// <param name="version">Null if the subject has none.</param>
@@ -106,6 +124,24 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
         );
         return settings.Level.ProblemsOf(SchemaWork.Parse(settings.Image, Schema), older, OptionsOf(settings));
     }
+
+    /// <summary>The schema that has the import's id, if it is the same to the letter. Its fingerprint may be that of another release.</summary>
+    private static StoredSchema AsImported(
+        SchemaImage image,
+        SchemaRequest request,
+        StoredSchema schema,
+        byte[] text
+    ) =>
+        request.Id is { } id
+        && image.Schemas.GetValueOrDefault(id) is { } stored
+        && (stored.Format, stored.Metadata, stored.RuleSet) == (schema.Format, schema.Metadata, schema.RuleSet)
+        && stored.References.SequenceEqual(schema.References)
+        && StoredTexts.BytesOf(stored).AsSpan().SequenceEqual(text)
+            ? schema with
+            {
+                Fingerprint = stored.Fingerprint,
+            }
+            : schema;
 
     private static ParsedSchema Parse(
         SchemaImage image,
@@ -140,5 +176,5 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
     }
 
     private static bool? Matches(string pattern, string name) =>
-        TextPattern.Of(pattern)?.IsFoundIn(name, checkTime: static () => { });
+        TextPattern.ForSchema(pattern)?.IsFoundIn(name, checkTime: static () => { });
 }

@@ -66,19 +66,11 @@ internal sealed class CodecCache(MemoryGuard guard, long maxBytes)
             ? $"The broker cannot match the pattern {SchemaException.Quote(pattern)}, so a topic that checks payloads refuses each record that meets it."
             : null;
 
-    private static ValuePattern? PatternOf(string text)
-    {
-        try
-        {
-            var pattern = TextPattern.ForSearch(text, ignoresCase: false);
-            return new ValuePattern(pattern.Steps, value => pattern.IsFoundIn(value, checkTime: static () => { }));
-        }
-        catch (FormatException)
-        {
-            // A value that meets this pattern is refused, and the reason names it.
-            return null;
-        }
-    }
+    /// <summary>Null for one that cannot be matched. A value that meets it is refused, and the reason names it.</summary>
+    private static ValuePattern? PatternOf(string text) =>
+        TextPattern.ForSchema(text) is { } pattern
+            ? new(pattern.Steps, value => pattern.IsFoundIn(value, checkTime: static () => { }))
+            : null;
 
     private Entry Parse(SchemaImage image, StoredSchema schema)
     {

@@ -38,7 +38,8 @@ internal sealed class RegistrationRoutes(RegistryStore store, SchemaAnswers answ
         var candidate = await registrations
             .CandidateAsync(call.Caller, request with { Id = null }, settings)
             .ConfigureAwait(false);
-        var found = candidate.VersionIn(settings.Image, subject, includesDeleted)
+        var purpose = includesDeleted ? SearchPurpose.LookUpDeleted : SearchPurpose.LookUp;
+        var found = await registrations.FindAsync(call.Caller, candidate, settings, purpose).ConfigureAwait(false)
             ?? throw new RegistryError(
                 RegistryError.SchemaNotFound,
                 $"Schema not found in subject {SchemaException.Quote(subject)}."

@@ -10,24 +10,15 @@ internal static class RegistrationRules
     public static bool IsImport(RegistrySettings settings, SchemaRequest request) =>
         request.Id > 0 || (request.Id == 0 && settings.Mode == RegistrySettings.Import);
 
-    /// <summary>The version that has the schema already, as the request asks for it; null if there is none.</summary>
-    public static SchemaVersion? Existing(RegistrySettings settings, SchemaRequest request, Candidate candidate)
-    {
-        var (image, subject) = (settings.Image, settings.Subject!);
-        if (!IsImport(settings, request))
-        {
-            return candidate.VersionIn(image, subject, includesDeleted: false);
-        }
-
-        // An import that is repeated finds its version, also one that it has soft-deleted since.
-        return image
-            .SubjectOf(subject)
+    /// <summary>The version that an import has added before, also if it is soft-deleted since; null if there is none.</summary>
+    public static SchemaVersion? Imported(RegistrySettings settings, SchemaRequest request, Candidate candidate) =>
+        settings
+            .Image.SubjectOf(settings.Subject!)
             .Versions.Values.LastOrDefault(version =>
                 version.Id == request.Id
                 && (request.Version is { } number ? version.Number == number : !version.IsDeleted)
-                && image.Schemas[version.Id].Fingerprint == candidate.Schema.Fingerprint
+                && settings.Image.Schemas[version.Id].Fingerprint == candidate.Schema.Fingerprint
             );
-    }
 
     /// <summary>The command that adds the schema as a new version.</summary>
     /// <exception cref="RegistryError">The mode or the request does not allow it.</exception>
@@ -66,7 +57,7 @@ internal static class RegistrationRules
         }
         else
         {
-            RequireNew(image, request, candidate, number);
+            RequireNew(settings, request, candidate, number);
         }
 
         // Schemas of two formats can have one text, and so one MD5.
@@ -108,9 +99,9 @@ internal static class RegistrationRules
         }
     }
 
-    private static void RequireNew(SchemaImage image, SchemaRequest request, Candidate candidate, long number)
+    private static void RequireNew(RegistrySettings settings, SchemaRequest request, Candidate candidate, long number)
     {
-        if (candidate.Flaw is { } flaw)
+        if (candidate.FlawUnder(settings) is { } flaw)
         {
             throw new SchemaException(flaw);
         }
@@ -124,7 +115,9 @@ internal static class RegistrationRules
         }
 
         if (
-            candidate.Schema.References.FirstOrDefault(reference => image.VersionOrNull(reference.Target)!.IsDeleted) is
+            candidate.Schema.References.FirstOrDefault(reference =>
+                settings.Image.VersionOrNull(reference.Target)!.IsDeleted
+            ) is
             { } deleted
         )
         {

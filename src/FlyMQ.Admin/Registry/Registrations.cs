@@ -8,6 +8,8 @@ namespace FlyMQ.Admin.Registry;
 /// <summary>Registers schemas, looks them up and checks them. The caller has demanded the right on the subject.</summary>
 internal sealed class Registrations(RegistryStore store, SchemaWork work)
 {
+    private readonly VersionSearch _search = new(work);
+
     /// <param name="settings">Those of the subject, in an image from <see cref="RegistryStore.CurrentAsync"/>.</param>
     /// <exception cref="RegistryError">The registration is refused.</exception>
     /// <exception cref="SchemaException">The schema is not valid.</exception>
@@ -20,7 +22,7 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         settings = settings with { IsImporting = caller.IsImporting };
         var candidate = await CandidateAsync(caller, request, settings).ConfigureAwait(false);
         // Producers register their schema at each start. That takes no turn, and writes nothing.
-        return RegistrationRules.Existing(settings, request, candidate) is { } existing
+        return await ExistingAsync(caller, request, candidate, settings).ConfigureAwait(false) is { } existing
             ? new(settings.Image, existing, IsNew: false)
             : await store
                 .ChangeAsync(
@@ -32,6 +34,14 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
                 .ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="VersionSearch.FindAsync"/>
+    public Task<SchemaVersion?> FindAsync(
+        RegistryCaller caller,
+        Candidate candidate,
+        RegistrySettings settings,
+        SearchPurpose purpose = SearchPurpose.Registration
+    ) => _search.FindAsync(candidate, settings, purpose, caller.Cancellation);
+
     /// <summary>The reasons why a schema may not follow some versions of the subject; empty if it may.</summary>
     /// <param name="older">The oldest first.</param>
     /// <exception cref="SchemaException">The schema is not valid.</exception>
@@ -42,16 +52,11 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         IEnumerable<SchemaVersion> older
     )
     {
-        if (candidate.VersionIn(settings.Image, settings.Subject!, includesDeleted: false) is null)
-        {
-            await (
-                candidate.Flaw is { } flaw
-                    ? throw new SchemaException(flaw)
-                    : RequireCheckableAsync(caller, candidate, settings)
-            ).ConfigureAwait(false);
-        }
-
-        return await ProblemsAsync(caller, candidate, settings, older).ConfigureAwait(false);
+        var flaw = candidate.FlawUnder(settings)
+            ?? await UncheckableAsync(caller, candidate, settings).ConfigureAwait(false);
+        return flaw is not null && await FindAsync(caller, candidate, settings).ConfigureAwait(false) is null
+            ? throw new SchemaException(flaw)
+            : await ProblemsAsync(caller, candidate, settings, older).ConfigureAwait(false);
     }
 
     /// <summary>Why a check of payloads would refuse values that fit a schema; null if it would not.</summary>
@@ -83,7 +88,15 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         return work.RunAsync(
             request.Text.Length
                 + StoredTexts.Closure(settings.Image, references).Sum(reference => (long)reference.TextBytes),
-            () => Candidate.Of(settings.Image, request, references, normalize, isImport),
+            () =>
+                Candidate.Of(
+                    settings.Image,
+                    request,
+                    references,
+                    normalize,
+                    isImport,
+                    settings.Image.SubjectOf(settings.Subject!)
+                ),
             caller.Cancellation
         );
     }
@@ -107,6 +120,16 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
             ],
         };
 
+    private async Task<SchemaVersion?> ExistingAsync(
+        RegistryCaller caller,
+        SchemaRequest request,
+        Candidate candidate,
+        RegistrySettings settings
+    ) =>
+        RegistrationRules.IsImport(settings, request)
+            ? RegistrationRules.Imported(settings, request, candidate)
+            : await FindAsync(caller, candidate, settings).ConfigureAwait(false);
+
     private async Task<RegistryChange<Registration>> JudgeAsync(
         RegistryCaller caller,
         SchemaRequest request,
@@ -118,7 +141,7 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
             settings.Image,
             await CandidateAsync(caller, request, settings).ConfigureAwait(false)
         );
-        if (RegistrationRules.Existing(settings, request, candidate) is { } existing)
+        if (await ExistingAsync(caller, request, candidate, settings).ConfigureAwait(false) is { } existing)
         {
             return new(Write: null, _ => new(image, existing, IsNew: false));
         }
@@ -128,9 +151,9 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         {
             caller.Rights.RequireAlterOnCluster();
         }
-        else
+        else if (await UncheckableAsync(caller, candidate, settings).ConfigureAwait(false) is { } obstacle)
         {
-            await RequireCheckableAsync(caller, candidate, settings).ConfigureAwait(false);
+            throw new SchemaException(obstacle);
         }
 
         var older = command.ImportedId is null ? image.SubjectOf(settings.Subject!).Live : [];
@@ -157,17 +180,16 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         });
     }
 
-    /// <summary>Otherwise a producer would learn of it from its first refused record.</summary>
-    private async Task RequireCheckableAsync(RegistryCaller caller, Candidate candidate, RegistrySettings settings)
-    {
-        if (
-            store.ChecksPayloadsOf(settings.Subject!)
-            && await ObstacleToCheckingAsync(caller, candidate, settings.Image).ConfigureAwait(false) is { } obstacle
-        )
-        {
-            throw new SchemaException($"{obstacle} Change it, or switch off flymq.schema.validation.payload.");
-        }
-    }
+    /// <summary>Why the subject's topic could not check its values; null if it could. A producer should not learn that from its first record.</summary>
+    private async Task<string?> UncheckableAsync(
+        RegistryCaller caller,
+        Candidate candidate,
+        RegistrySettings settings
+    ) =>
+        store.ChecksPayloadsOf(settings.Subject!)
+        && await ObstacleToCheckingAsync(caller, candidate, settings.Image).ConfigureAwait(false) is { } obstacle
+            ? $"{obstacle} Change it, or switch off flymq.schema.validation.payload."
+            : null;
 
     /// <summary>Each comparison is a job of its own. A subject may have thousands of versions, and every producer that starts needs a job.</summary>
     private async Task<IReadOnlyList<string>> ProblemsAsync(

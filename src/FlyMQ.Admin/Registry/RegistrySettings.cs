@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Schemas;
 
@@ -12,6 +14,7 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
     public const string LevelKey = "compatibilityLevel",
         PolicyKey = "compatibilityPolicy",
         NormalizeKey = "normalize",
+        ValidateKey = "validateNewSchemas",
         ModeKey = "mode";
 
     public const string ReadWrite = "READWRITE",
@@ -34,7 +37,25 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
 
     public bool Normalizes => this[NormalizeKey] == "true";
 
+    public bool ValidatesNewSchemas => this[ValidateKey] != "false";
+
     public string? this[string key] => Own.GetValueOrDefault(key) ?? Image.Settings.GetValueOrDefault(key);
+
+    /// <summary>Refuses a request that asks for what this registry would not do. False and empty values ask for nothing.</summary>
+    /// <exception cref="RegistryError">The body has such a field.</exception>
+    public static void RequireUnset(JsonObject body, Func<string, bool> isUnsupported)
+    {
+        foreach (var (name, value) in body.Where(member => isUnsupported(member.Key)))
+        {
+            if (!Attachments.IsEmpty(value) && JsonText.KindOf(value) != JsonValueKind.False)
+            {
+                throw new RegistryError(
+                    RegistryError.NotPermitted,
+                    $"This registry does not have the setting {SchemaException.Quote(name)}."
+                );
+            }
+        }
+    }
 
     /// <exception cref="RegistryError">The mode is READONLY.</exception>
     public void RequireWritable()

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using FlyMQ.Metadata.Schemas;
 using FlyMQ.Schemas;
 
 namespace FlyMQ.Admin.Registry;
@@ -20,6 +21,12 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
 
     public string? RuleSet { get; init; }
 
+    /// <summary>The request says nothing of its metadata. An empty object says that there is none.</summary>
+    public bool InheritsMetadata { get; init; }
+
+    /// <summary>The same for its rules. A producer that knows no rules must not remove one that encrypts.</summary>
+    public bool InheritsRuleSet { get; init; }
+
     public int? Id { get; init; }
 
     public int? Version { get; init; }
@@ -27,8 +34,12 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
     public Guid? Guid { get; init; }
 
     /// <exception cref="RegistryError">A field is missing or wrong.</exception>
-    public static SchemaRequest Read(JsonObject body) =>
-        new(
+    public static SchemaRequest Read(JsonObject body)
+    {
+        RegistrySettings.RequireUnset(body, field =>
+            field is "schemaTagsToAdd" or "schemaTagsToRemove" or "propagateSchemaTags"
+        );
+        return new(
             TextOf(body, "schemaType") is not { Length: > 0 } type
                 ? SchemaFormat.Avro
                 : SchemaFormats.Parse(type)
@@ -43,6 +54,8 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
             References = ReferencesOf(body["references"]),
             Metadata = Attached(body, "metadata"),
             RuleSet = Attached(body, "ruleSet"),
+            InheritsMetadata = body["metadata"] is null,
+            InheritsRuleSet = body["ruleSet"] is null,
             // Clients write -1 or 0 for what they leave to the registry.
             Id = NumberOf(body, "id") is var id and >= 0 ? id : null,
             Version = NumberOf(body, "version") is var version and > 0 ? version : null,
@@ -51,6 +64,19 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
                 : System.Guid.TryParse(guid, out var parsed) ? parsed
                 : throw Invalid($"The guid {SchemaException.Quote(guid)} is no UUID."),
         };
+    }
+
+    /// <summary>The request as the next version of a subject, with what it inherits from the latest. It parses.</summary>
+    public SchemaRequest In(SchemaImage image, SubjectImage subject) =>
+        subject.Live.LastOrDefault() is { } latest && image.Schemas[latest.Id] is var stored
+            ? this with
+            {
+                Metadata = InheritsMetadata
+                    ? Attachments.Renumbered(stored.Metadata, subject.Versions.Keys.Last() + 1L)
+                    : Metadata,
+                RuleSet = InheritsRuleSet ? stored.RuleSet : RuleSet,
+            }
+            : this;
 
     private static RegistryError Invalid(string message) => new(RegistryError.InvalidSchema, message);
 

@@ -10,18 +10,7 @@ namespace FlyMQ.Admin.Registry;
 /// <summary>The routes of the compatibility level and the mode, for one subject or for all.</summary>
 internal sealed class SettingRoutes(RegistryStore store, SettingChanges changes)
 {
-    private static readonly string[] ConfigKeys = [LevelKey, PolicyKey, NormalizeKey];
-
-    /// <summary>Settings of Confluent's that would change what a registration does. Ignoring one would mislead.</summary>
-    private static readonly string[] Unsupported =
-    [
-        "alias",
-        "compatibilityGroup",
-        "defaultMetadata",
-        "overrideMetadata",
-        "defaultRuleSet",
-        "overrideRuleSet",
-    ];
+    private static readonly string[] ConfigKeys = [LevelKey, PolicyKey, NormalizeKey, ValidateKey];
 
     public IEnumerable<RegistryRoute> All =>
         new[] { "", "/{subject}" }.SelectMany(subject =>
@@ -64,7 +53,7 @@ internal sealed class SettingRoutes(RegistryStore store, SettingChanges changes)
     {
         foreach (var key in ConfigKeys.Where(key => valueOf(key) is not null))
         {
-            if (key == NormalizeKey)
+            if (key is NormalizeKey or ValidateKey)
             {
                 json.WriteBoolean(key, valueOf(key) == "true");
             }
@@ -116,17 +105,7 @@ internal sealed class SettingRoutes(RegistryStore store, SettingChanges changes)
     {
         RequireRightToChange(call);
         var body = await call.BodyAsync().ConfigureAwait(false);
-        if (
-            Array.Find(Unsupported, field => body[field] is not null && JsonText.StringOf(body[field]) != "") is
-            { } unsupported
-        )
-        {
-            throw new RegistryError(
-                RegistryError.NotPermitted,
-                $"This registry does not have the setting \"{unsupported}\"."
-            );
-        }
-
+        RequireUnset(body, field => field != "compatibility" && !ConfigKeys.Contains(field));
         var levels = CompatibilityLevel.All.Select(level => level.Name);
         var given = new Dictionary<string, string?>
         {
@@ -135,6 +114,7 @@ internal sealed class SettingRoutes(RegistryStore store, SettingChanges changes)
                 ?? Choice(body, LevelKey, levels, RegistryError.InvalidLevel),
             [PolicyKey] = Choice(body, PolicyKey, [Strict, Lenient], RegistryError.InvalidLevel),
             [NormalizeKey] = Choice(body, NormalizeKey, ["true", "false"], RegistryError.InvalidLevel),
+            [ValidateKey] = Choice(body, ValidateKey, ["true", "false"], RegistryError.InvalidLevel),
         };
         await ChangeAsync(call, settings =>
             {

@@ -50,7 +50,7 @@ internal static class SchemaChangeRoutes
         var (caller, settings) = (CallerOf(call), await SettingsAsync(call));
         var (image, subject, registrations) = (settings.Image, call.Subject, call.Registry.Registrations);
         var candidate = await registrations.CandidateAsync(caller, await RequestAsync(call, settings, body), settings);
-        var existing = candidate.VersionIn(image, subject, includesDeleted: false);
+        var existing = await registrations.FindAsync(caller, candidate, settings);
         var problems = existing is null
             ? await registrations.CheckAsync(caller, candidate, settings, image.SubjectOf(subject).Live)
             : [];
@@ -155,14 +155,7 @@ internal static class SchemaChangeRoutes
             : detected
                 ?? (SchemaFormat?)latest?.Format
                 ?? throw ApiException.Bad("This text can be Avro or JSON Schema. Name its type: AVRO or JSON.");
-        // A file has no place for these two, and a new version must not silently lose a rule that encrypts.
-        return request with
-        {
-            Format = format,
-            NamesFormat = true,
-            Metadata = body.Metadata is null ? latest?.Metadata : request.Metadata,
-            RuleSet = body.RuleSet is null ? latest?.RuleSet : request.RuleSet,
-        };
+        return request with { Format = format, NamesFormat = true };
     }
 
     /// <summary>The body as the registry's port gets it, so that one reader judges both.</summary>

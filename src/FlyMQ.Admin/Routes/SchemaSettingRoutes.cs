@@ -29,6 +29,7 @@ internal static class SchemaSettingRoutes
         new("policy", PolicyKey, [Strict, Lenient], body => body.Policy),
         new("normalize", NormalizeKey, ["true", "false"], body => body.Normalize),
         new("mode", ModeKey, [ReadWrite, ReadOnly, Import], body => body.Mode),
+        new("validate", ValidateKey, ["true", "false"], body => body.Validate),
     ];
 
     public static void Map(IEndpointRouteBuilder api)
@@ -55,6 +56,7 @@ internal static class SchemaSettingRoutes
             settings.IsLenient ? Lenient : Strict,
             settings.Normalizes,
             settings.Mode,
+            settings.ValidatesNewSchemas,
             [.. Settings.Where(setting => settings.Own.ContainsKey(setting.Key)).Select(setting => setting.Field)]
         );
 

@@ -12,15 +12,12 @@ internal sealed class SourceRegistry : IDisposable
     private const int MaxAnswerBytes = 64 << 20,
         Attempts = 5;
 
-    /// <summary>They change what a registration does, and FlyMQ's registry does not have them.</summary>
-    private static readonly string[] ForeignSettings =
+    private static readonly string[] KnownSettings =
     [
-        "alias",
-        "compatibilityGroup",
-        "defaultMetadata",
-        "overrideMetadata",
-        "defaultRuleSet",
-        "overrideRuleSet",
+        "compatibilityLevel",
+        "compatibilityPolicy",
+        "normalize",
+        "validateNewSchemas",
     ];
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
@@ -41,6 +38,8 @@ internal sealed class SourceRegistry : IDisposable
                 + '/'
         );
         _http.DefaultRequestHeaders.Accept.ParseAdd("application/vnd.schemaregistry.v1+json, application/json");
+        // Confluent Cloud leaves out the guids without it.
+        _http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
         _http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("flymq-cli", null));
         _http.DefaultRequestHeaders.Authorization = login is null
             ? null
@@ -96,11 +95,15 @@ internal sealed class SourceRegistry : IDisposable
                 new(
                     FieldOf(config, "compatibilityLevel")?.GetString(),
                     FieldOf(config, "compatibilityPolicy")?.GetString(),
-                    FieldOf(config, "normalize")?.GetBoolean() is { } normalizes
-                        ? (normalizes ? "true" : "false")
-                        : null
+                    FlagOf(config, "normalize"),
+                    Validate: FlagOf(config, "validateNewSchemas")
                 ),
-                [.. ForeignSettings.Where(name => FieldOf(config, name) is { } value && value.ToString() != "")]
+                [
+                    .. config
+                        .EnumerateObject()
+                        .Where(setting => !KnownSettings.Contains(setting.Name) && IsSet(setting.Value))
+                        .Select(setting => setting.Name),
+                ]
             )
         );
 
@@ -113,6 +116,11 @@ internal sealed class SourceRegistry : IDisposable
 
     private static JsonElement? FieldOf(JsonElement parent, string name) =>
         parent.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+
+    private static string? FlagOf(JsonElement parent, string name) =>
+        FieldOf(parent, name)?.GetBoolean() is { } flag ? (flag ? "true" : "false") : null;
+
+    private static bool IsSet(JsonElement setting) => setting.GetRawText() is not ("null" or "false" or "\"\"" or "{}");
 
     private static ImportSchema SchemaOf(JsonElement version) =>
         new(

@@ -85,20 +85,24 @@ internal sealed record SchemaComparison(
 );
 
 /// <summary>The settings that hold for a subject, or the global ones.</summary>
+/// <param name="Validate">A new schema with a wrong name or default is refused.</param>
 /// <param name="Own">The names of the fields that are set here, and not inherited.</param>
 internal sealed record SchemaSettings(
     string Compatibility,
     string Policy,
     bool Normalize,
     string Mode,
+    bool Validate,
     IReadOnlyList<string> Own
 );
 
 /// <summary>A field that is null stays as it is. With <c>default</c> it is inherited again.</summary>
 /// <param name="Normalize"><c>true</c>, <c>false</c> or <c>default</c>.</param>
+/// <param name="Validate">The same.</param>
 internal sealed record ChangeSchemaSettings(
     string? Compatibility = null,
     string? Policy = null,
     string? Normalize = null,
-    string? Mode = null
+    string? Mode = null,
+    string? Validate = null
 );

@@ -4,13 +4,15 @@ using static FlyMQ.Metadata.Patterns.PatternPart;
 namespace FlyMQ.Metadata.Patterns;
 
 /// <summary>Reads the part of Java's regular expressions that <see cref="TextPattern"/> can match. It refuses all else. Unlike in Java, a surrogate pair is two characters, and <c>$</c> does not match before a last line break.</summary>
-/// <remarks>With <c>isRe2</c> it reads RE2's syntax for the names of topics: no lookaheads, but flags, named groups, named classes and quotes.</remarks>
-internal sealed class PatternParser(string pattern, bool isSearch = false, bool isRe2 = false)
+/// <remarks>With <c>isRe2</c> it reads RE2's syntax for the names of topics: no lookaheads, but flags, named groups, named classes and quotes. With <c>isEcma</c> it reads a search as ECMA-262 does with the flag <c>u</c>: a character is a code point.</remarks>
+internal sealed class PatternParser(string pattern, bool isSearch = false, bool isRe2 = false, bool isEcma = false)
 {
-    private const int DeepestGroup = 20;
+    private const int DeepestGroup = 20, LastCodePoint = 0x10FFFF;
 
-    private static readonly (char, char)[] Digits = [('0', '9')], Spaces = [('\t', '\r'), (' ', ' ')], WordCharacters = [('0', '9'), ('A', 'Z'), ('_', '_'), ('a', 'z')];
+    private static readonly (int, int)[] Digits = [('0', '9')], Spaces = [('\t', '\r'), (' ', ' ')], WordCharacters = [('0', '9'), ('A', 'Z'), ('_', '_'), ('a', 'z')];
     private static readonly CharacterSet AllButLineEnds = new([('\n', '\n'), ('\r', '\r'), ('\u0085', '\u0085'), ('\u2028', '\u2029')], IsNegated: true);
+    private static readonly (int, int)[] EcmaSpaces = [('\t', '\r'), (' ', ' '), (0xA0, 0xA0), (0x1680, 0x1680), (0x2000, 0x200A), (0x2028, 0x2029), (0x202F, 0x202F), (0x205F, 0x205F), (0x3000, 0x3000), (0xFEFF, 0xFEFF)];
+    private static readonly CharacterSet AllButEcmaLineEnds = new([('\n', '\n'), ('\r', '\r'), (0x2028, 0x2029)], IsNegated: true);
 
     private int _at;
     private bool _ignoresCase;
@@ -53,7 +55,7 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
     {
         '(' => depth >= DeepestGroup ? throw Refusal() : isRe2 ? ReadRe2Group(depth + 1) : ReadGroup(depth + 1),
         '[' => new Character(ReadClass()),
-        '.' => new Character(AllButLineEnds),
+        '.' => new Character(isEcma ? AllButEcmaLineEnds : AllButLineEnds),
         '^' => new Anchor(IsEnd: false),
         '$' => new Anchor(IsEnd: true),
         '*' or '+' or '?' or '{' => throw Refusal(),
@@ -62,7 +64,7 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
         '\\' when isRe2 && Skip("A") => new Anchor(IsEnd: false),
         '\\' when isRe2 && Skip("z") => new Anchor(IsEnd: true),
         '\\' => new Character(SetOf(ReadEscape())),
-        var literal => new Character(SetOf([(literal, literal)])),
+        var literal => new Character(SetOf(ReadLiteral(literal))),
     };
 
     private PatternPart ReadGroup(int depth)
@@ -135,7 +137,7 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
         return text;
     }
 
-    private (char, char)[] Named((char, char)[]? ranges, bool isNegated) => ranges is null ? throw Refusal() : isNegated ? AllBut(ranges) : ranges;
+    private (int, int)[] Named((int, int)[]? ranges, bool isNegated) => ranges is null ? throw Refusal() : isNegated ? AllBut(ranges) : ranges;
 
     private PatternPart ReadRepetition(PatternPart part)
     {
@@ -171,7 +173,12 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
     private CharacterSet ReadClass()
     {
         var isNegated = Skip("^");
-        List<(char, char)> ranges = [];
+        if (isEcma && Skip("]"))
+        {
+            return SetOf([], isNegated);
+        }
+
+        List<(int, int)> ranges = [];
         do
         {
             var read = ReadOfClass();
@@ -187,50 +194,75 @@ internal sealed class PatternParser(string pattern, bool isSearch = false, bool 
         return SetOf([.. ranges], isNegated);
     }
 
-    private CharacterSet SetOf((char, char)[] ranges, bool isNegated = false) => new(ranges, isNegated, _ignoresCase, KnowsAllCases: isSearch);
+    private CharacterSet SetOf((int, int)[] ranges, bool isNegated = false) => new(ranges, isNegated, _ignoresCase, KnowsAllCases: isSearch);
 
     // In Java "[" begins a class within the class, and "&&" an intersection.
-    private (char, char)[] ReadOfClass() => Next() switch
+    private (int, int)[] ReadOfClass() => Next() switch
     {
         '[' when isRe2 && Skip(":^") => Named(Re2Classes.Posix(ReadUntil(":]")), isNegated: true),
         '[' when isRe2 && Skip(":") => Named(Re2Classes.Posix(ReadUntil(":]")), isNegated: false),
-        '[' when !isRe2 => throw Refusal(),
-        '&' when !isRe2 && Rest is ['&', ..] => throw Refusal(),
+        '[' when !isRe2 && !isEcma => throw Refusal(),
+        '&' when !isRe2 && !isEcma && Rest is ['&', ..] => throw Refusal(),
         '\\' => ReadEscape(),
-        var literal => [(literal, literal)],
+        var literal => ReadLiteral(literal),
     };
 
-    private (char, char)[] ReadEscape() => Next() switch
+    private (int, int)[] ReadLiteral(char first) => Only(isEcma && Rest is [var second, ..] && char.IsSurrogatePair(first, second) ? char.ConvertToUtf32(first, Next()) : first);
+
+    private static (int, int)[] Only(int character) => [(character, character)];
+
+    private (int, int)[] ReadEscape() => Next() switch
     {
         'd' => Digits,
         'D' => AllBut(Digits),
-        's' => Spaces,
-        'S' => AllBut(Spaces),
+        's' => isEcma ? EcmaSpaces : Spaces,
+        'S' => AllBut(isEcma ? EcmaSpaces : Spaces),
         'w' => WordCharacters,
         'W' => AllBut(WordCharacters),
         't' => [('\t', '\t')],
         'n' when isSearch || isRe2 => [('\n', '\n')],
         'r' when isSearch || isRe2 => [('\r', '\r')],
-        'x' => ReadCode(2),
-        'u' when !isRe2 => ReadCode(4),
+        'f' when isEcma => Only('\f'),
+        'v' when isEcma => Only('\v'),
+        'c' when isEcma && Rest is [var control, ..] && char.IsAsciiLetter(control) => Only(Next() % 32),
+        'x' => Only(ReadCode(2)),
+        'u' when isEcma => Only(ReadCodePoint()),
+        'u' when !isRe2 => Only(ReadCode(4)),
         ('p' or 'P') and var letter when isRe2 => Named(Re2Classes.Unicode(Skip("{") ? ReadUntil("}") : $"{Next()}"), isNegated: letter == 'P'),
-        var literal => char.IsAsciiLetterOrDigit(literal) ? throw Refusal() : [(literal, literal)],
+        var literal => char.IsAsciiLetterOrDigit(literal) ? throw Refusal() : ReadLiteral(literal),
     };
 
-    private (char, char)[] ReadCode(int digits)
+    /// <summary>Reads what follows <c>\u</c>: digits in braces, four digits, or both halves of a surrogate pair.</summary>
+    private int ReadCodePoint()
     {
-        if (Rest.Length < digits || !ushort.TryParse(Rest[..digits], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code))
+        if (Skip("{"))
         {
-            throw Refusal();
+            return CodeOf(ReadUntil("}"));
         }
 
-        _at += digits;
-        return [((char)code, (char)code)];
+        var first = (char)ReadCode(4);
+        if (!char.IsHighSurrogate(first) || !Skip(@"\u"))
+        {
+            return first;
+        }
+
+        var second = (char)ReadCode(4);
+        return char.IsLowSurrogate(second) ? char.ConvertToUtf32(first, second) : throw Refusal();
     }
 
+    private int ReadCode(int digits)
+    {
+        var code = Rest.Length < digits ? throw Refusal() : CodeOf(Rest[..digits]);
+        _at += digits;
+        return code;
+    }
+
+    private int CodeOf(ReadOnlySpan<char> digits) =>
+        uint.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code) && code <= LastCodePoint ? (int)code : throw Refusal();
+
     // The gaps of ranges that ascend.
-    private static (char, char)[] AllBut((char First, char Last)[] ranges) =>
-        [.. ranges.Select(r => (char)(r.Last + 1)).Prepend(char.MinValue).Zip(ranges.Select(r => (char)(r.First - 1)).Append(char.MaxValue))];
+    private static (int, int)[] AllBut((int First, int Last)[] ranges) =>
+        [.. ranges.Select(r => r.Last + 1).Prepend(0).Zip(ranges.Select(r => r.First - 1).Append(LastCodePoint))];
 
     private char Next() => Rest.IsEmpty ? throw Refusal() : pattern[_at++];
 

@@ -3,12 +3,12 @@ namespace FlyMQ.Metadata.Patterns;
 /// <summary>RE2's named classes of characters, as far as the names of topics have them: those are ASCII.</summary>
 internal static class Re2Classes
 {
-    private static readonly (char, char) Digits = ('0', '9'),
+    private static readonly (int, int) Digits = ('0', '9'),
         Upper = ('A', 'Z'),
         Lower = ('a', 'z');
 
     /// <summary>The ascending ranges of <c>[:name:]</c>; null if there is no such class.</summary>
-    public static (char, char)[]? Posix(ReadOnlySpan<char> name) =>
+    public static (int, int)[]? Posix(ReadOnlySpan<char> name) =>
         name switch
         {
             "alnum" => [Digits, Upper, Lower],
@@ -29,7 +29,7 @@ internal static class Re2Classes
         };
 
     /// <summary>The same for <c>\p{name}</c>. Only letters, numbers and punctuation are known.</summary>
-    public static (char, char)[]? Unicode(ReadOnlySpan<char> name) =>
+    public static (int, int)[]? Unicode(ReadOnlySpan<char> name) =>
         name switch
         {
             "L" or "Latin" => [Upper, Lower],

@@ -26,24 +26,32 @@ public sealed class TextPattern
     // The first states of the lookaheads. One that is within another comes before it.
     private readonly List<int> _lookaheads = [];
     private readonly int _first;
+    private readonly bool _isEcma;
     private int _steps;
 
-    private TextPattern(PatternPart pattern) => _first = Add(pattern, Matched);
+    private TextPattern(PatternPart pattern, bool isEcma = false)
+    {
+        _isEcma = isEcma;
+        _first = Add(pattern, Matched);
+    }
 
     /// <summary>The most steps that a character costs.</summary>
     internal int Steps => _steps;
 
     /// <summary>Null if the pattern is wrong or too large, or has something that is not supported.</summary>
-    public static TextPattern? Of(string pattern) => Of(pattern, isRe2: false);
+    public static TextPattern? Of(string pattern) => Of(pattern, isRe2: false, isEcma: false);
 
     /// <summary>The same for a consumer's subscription, which has RE2's syntax (KIP-848).</summary>
-    internal static TextPattern? ForTopics(string pattern) => Of(pattern, isRe2: true);
+    internal static TextPattern? ForTopics(string pattern) => Of(pattern, isRe2: true, isEcma: false);
 
-    private static TextPattern? Of(string pattern, bool isRe2)
+    /// <summary>The same for JSON Schema, which has the syntax of ECMA-262 and counts code points.</summary>
+    internal static TextPattern? ForSchema(string pattern) => Of(pattern, isRe2: false, isEcma: true);
+
+    private static TextPattern? Of(string pattern, bool isRe2, bool isEcma)
     {
         try
         {
-            return pattern.Length <= MaxLength ? new TextPattern(new PatternParser(pattern, isRe2: isRe2).Read()) : null;
+            return pattern.Length <= MaxLength ? new TextPattern(new PatternParser(pattern, isSearch: isEcma, isRe2, isEcma).Read(), isEcma) : null;
         }
         catch (FormatException)
         {
@@ -66,7 +74,7 @@ public sealed class TextPattern
 
     private BitArray BeginningsIn(string text, bool mayEndAnywhere, Action? checkTime)
     {
-        var match = new Match(_states, text, checkTime);
+        var match = new Match(_states, text, _isEcma, checkTime);
         foreach (var lookahead in _lookaheads)
         {
             match.Lookaheads.Add(match.BeginningsOf(lookahead, mayEndAnywhere: true));
@@ -80,7 +88,9 @@ public sealed class TextPattern
     /// <returns>The first of them.</returns>
     private int Add(PatternPart part, int next)
     {
-        if ((_steps += part is Character { Set.Ranges.Length: var ranges } ? ranges : 1) > MaxSteps)
+        // The spaces of Unicode are ten ranges, so a schema pays only for the bisection that finds one.
+        var ranges = part is Character character ? character.Set.Ranges.Length : 1;
+        if ((_steps += _isEcma ? Math.Max(1, int.Log2(ranges)) : ranges) > MaxSteps)
         {
             throw new FormatException("The pattern is too large.");
         }
@@ -135,7 +145,7 @@ public sealed class TextPattern
     /// <param name="Other">The second way, or the number of the lookahead.</param>
     private readonly record struct State(PatternPart? Part, int Next, int Other);
 
-    private sealed class Match(List<State> states, string text, Action? checkTime)
+    private sealed class Match(List<State> states, string text, bool isEcma, Action? checkTime)
     {
         private readonly bool[] _isReached = new bool[states.Count];
         private Stack<int> _here = new(), _before = new();
@@ -147,7 +157,7 @@ public sealed class TextPattern
         public BitArray BeginningsOf(int first, bool mayEndAnywhere)
         {
             var beginnings = new BitArray(text.Length + 1);
-            for (var place = text.Length; place >= 0; place--)
+            for (var place = text.Length; place >= 0; place -= EndsPair(place) ? 2 : 1)
             {
                 if (place % 1024 == 0)
                 {
@@ -172,7 +182,9 @@ public sealed class TextPattern
             return beginnings;
         }
 
-        private bool IsInWord(int index) => index >= 0 && index < text.Length && (char.IsLetterOrDigit(text[index]) || text[index] == '_');
+        private bool EndsPair(int place) => isEcma && place > 1 && char.IsSurrogatePair(text[place - 2], text[place - 1]);
+
+        private bool IsInWord(int index) => index >= 0 && index < text.Length && ((isEcma ? char.IsAsciiLetterOrDigit(text[index]) : char.IsLetterOrDigit(text[index])) || text[index] == '_');
 
         private void Follow(int state, int place)
         {
@@ -190,7 +202,7 @@ public sealed class TextPattern
                     _here.Push(next);
                     _here.Push(other);
                     break;
-                case Character character when place > 0 && character.Set.Contains(text[place - 1]):
+                case Character character when place > 0 && character.Set.Contains(EndsPair(place) ? char.ConvertToUtf32(text, place - 2) : text[place - 1]):
                     _before.Push(next);
                     break;
                 case Anchor anchor when place == (anchor.IsEnd ? text.Length : 0):

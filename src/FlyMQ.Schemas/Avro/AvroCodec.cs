@@ -3,10 +3,10 @@ using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Schemas.Avro;
 
-/// <summary>Avro's binary encoding. Confluent's serializers write a value of the plain type <c>bytes</c> without its length.</summary>
+/// <summary>Avro's binary encoding. Confluent's serializers write a whole value of the type <c>bytes</c> without its length, also a decimal.</summary>
 internal sealed class AvroCodec(AvroType root) : ValueCodec
 {
-    private readonly bool _isBare = root is { Kind: AvroKind.Bytes, Logical: null };
+    private readonly bool _isBare = root.Kind == AvroKind.Bytes;
 
     public override bool IsOfStrings => root.Kind is AvroKind.String or AvroKind.Enum;
 
@@ -23,16 +23,12 @@ internal sealed class AvroCodec(AvroType root) : ValueCodec
         work.Begin(json.Length);
         using var document = JsonInput.Parse(json, work);
         var writer = new ValueWriter(work);
-        if (_isBare && JsonInput.BytesOf(document.RootElement) is { } bytes)
-        {
-            writer.Add(bytes);
-        }
-        else
-        {
-            new AvroEncoder(writer, work, isDefault: false).Write(root, document.RootElement);
-        }
-
-        return ([], writer.ToArray());
+        new AvroEncoder(writer, work, isDefault: false).Write(root, document.RootElement);
+        var payload = writer.ToArray();
+        return (
+            [],
+            _isBare && Varint.TryRead(payload, out _, out var bytesOfLength) ? payload[bytesOfLength..] : payload
+        );
     }
 
     public override string? RecordNameOf(EncodedValue value) => root.Name?.Full;
@@ -41,13 +37,17 @@ internal sealed class AvroCodec(AvroType root) : ValueCodec
     {
         work.Begin(payload.Length);
         work.Output.Begin(isMuted);
-        if (_isBare)
+        if (!_isBare)
         {
-            work.Output.Bytes(payload);
+            new AvroDecoder(payload, work).ReadWhole(root);
+        }
+        else if (!isMuted && root.Logical is AvroDecimal number)
+        {
+            work.Output.Raw(number.Print(payload, work));
         }
         else
         {
-            new AvroDecoder(payload, work).ReadWhole(root);
+            work.Output.Bytes(payload);
         }
     }
 }

@@ -38,7 +38,7 @@ internal sealed class AvroParser(Dictionary<string, AvroType> names, bool isRefe
         // A default may be of a record that was not yet whole when its field was read.
         foreach (var (record, field) in isReference ? [] : _defaults)
         {
-            if (Flaw is null && !AvroDefaults.Fits(field.Default, field.Type, budget))
+            if (Flaw is null && !AvroDefaults.Fits(field, budget))
             {
                 Flaw =
                     $"The default of the field {Quote(field.Name)} in {record} is no value of its type, {field.Type}.";

@@ -3,12 +3,27 @@ using System.Text.Json.Nodes;
 
 namespace FlyMQ.Schemas.Avro;
 
+internal enum AvroForm
+{
+    /// <summary>Properties, aliases and defaults stay as they were written.</summary>
+    Plain,
+
+    /// <summary>What Confluent's registry makes of a schema with <c>normalize=true</c>.</summary>
+    Normal,
+
+    /// <summary>The normal form with all references written out, and without what says nothing.</summary>
+    Meaning,
+}
+
 /// <summary>Prints one schema without spaces, and with its keys in the order of Java's Avro.</summary>
 /// <param name="names">All named types of the schema and its references.</param>
-internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, bool normalize)
+internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, AvroForm form)
 {
     private readonly PrintedText _text = new();
-    private readonly HashSet<AvroType> _defined = [];
+    private readonly HashSet<string> _defined = new(StringComparer.Ordinal);
+    private readonly Budget _budget = Budget.ToParse();
+
+    private bool IsNormal => form != AvroForm.Plain;
 
     public string Print(AvroType root)
     {
@@ -18,9 +33,11 @@ internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, b
 
     private void Print(AvroType type, string space)
     {
+        // Types that are written out nest deeper than any of their texts.
+        _budget.Spend();
         if (type.Name is { } name)
         {
-            if (type.IsForeign || !_defined.Add(type))
+            if ((type.IsForeign && form != AvroForm.Meaning) || !_defined.Add(name.Full))
             {
                 _text.Add(JsonText.Quoted(ReferenceTo(name, space)));
             }
@@ -52,18 +69,19 @@ internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, b
     }
 
     private string ReferenceTo(AvroName name, string space) =>
-        name.Space == space && !normalize && AvroParser.PrimitiveOf(name.Simple) is null ? name.Simple
+        name.Space == space && AvroParser.PrimitiveOf(name.Simple) is null ? name.Simple
         // Without the dot, a reader would take the type of that name in the present namespace.
         : name.Space.Length == 0 && space.Length > 0 && names.ContainsKey($"{space}.{name.Simple}") ? $".{name.Simple}"
         : name.Full;
 
     private void Define(AvroType type, AvroName name, string enclosing)
     {
-        _text.Add("{\"type\":").Add(JsonText.Quoted(type.Keyword));
-        var isQualified = normalize && name.Space.Length > 0;
-        Member("name", isQualified ? name.Full : name.Simple);
-        Member("namespace", isQualified || name.Space == enclosing ? null : name.Space);
-        Member("doc", type.Doc);
+        _text
+            .Add("{\"type\":")
+            .Add(JsonText.Quoted(IsNormal && type.Kind == AvroKind.Record ? "record" : type.Keyword));
+        Member("name", name.Simple);
+        Member("namespace", name.Space == enclosing ? null : name.Space);
+        Member("doc", IsNormal && type.Doc == "" ? null : type.Doc);
         switch (type.Kind)
         {
             case AvroKind.Record:
@@ -80,11 +98,12 @@ internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, b
 
         Properties(type.Properties);
         Aliases([
-            .. type.Aliases.Select(alias =>
-                alias.Space == name.Space && !normalize ? alias.Simple
-                : alias.Space.Length == 0 && name.Space.Length > 0 ? $".{alias.Simple}"
-                : alias.Full
-            ),
+            .. Sorted(type.Aliases, alias => alias.Full)
+                .Select(alias =>
+                    alias.Space == name.Space ? alias.Simple
+                    : alias.Space.Length == 0 ? $".{alias.Simple}"
+                    : alias.Full
+                ),
         ]);
         _text.Add("}");
     }
@@ -93,17 +112,21 @@ internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, b
     {
         _text.Add("{\"name\":").Add(JsonText.Quoted(field.Name)).Add(",\"type\":");
         Print(field.Type, space);
-        Member("doc", field.Doc);
+        Member("doc", form == AvroForm.Meaning && field.Doc == "" ? null : field.Doc);
         if (field.HasDefault)
         {
-            JsonText.Print(_text.Add(",\"default\":"), field.Default, normalize);
+            var value = IsNormal ? AvroDefaults.NormalOf(field.Default, field.Type, _budget) : field.Default;
+            JsonText.Print(_text.Add(",\"default\":"), value, IsNormal);
         }
 
         Member("order", field.Order);
-        Aliases(field.Aliases);
-        Properties(field.Properties);
+        Aliases([.. Sorted(field.Aliases, alias => alias)]);
+        JsonText.PrintMembers(_text, field.Properties, IsNormal, first: ",");
         _text.Add("}");
     }
+
+    private IEnumerable<T> Sorted<T>(IEnumerable<T> items, Func<T, string> key) =>
+        IsNormal ? items.OrderBy(key, StringComparer.Ordinal) : items;
 
     private void Member(string key, string? value)
     {
@@ -117,13 +140,33 @@ internal sealed class AvroPrinter(IReadOnlyDictionary<string, AvroType> names, b
     {
         if (aliases.Count > 0)
         {
-            Strings("aliases", normalize ? aliases.Order(StringComparer.Ordinal) : aliases);
+            Strings("aliases", aliases);
         }
     }
 
     private void Strings(string key, IEnumerable<string> values) =>
         JsonText.PrintList(_text.Add($",\"{key}\":"), values, value => _text.Add(JsonText.Quoted(value)));
 
-    private void Properties(IEnumerable<KeyValuePair<string, JsonNode?>> properties) =>
-        JsonText.PrintMembers(_text, properties, normalize, first: ",");
+    /// <summary>In the normal form, a logical type stands before the other properties.</summary>
+    private void Properties(IReadOnlyList<KeyValuePair<string, JsonNode?>> properties)
+    {
+        var logical = JsonText.StringOf(properties.FirstOrDefault(property => property.Key == "logicalType").Value);
+        var groups = properties.ToLookup(property =>
+            !IsNormal || logical is null ? Place.Other
+            : property.Key == "logicalType" ? Place.Logical
+            : logical != "decimal" || property.Key is not ("precision" or "scale") ? Place.Other
+            : property.Key == "precision" || JsonText.Print(property.Value, sortsKeys: false) != "0" ? Place.Logical
+            : form == AvroForm.Meaning ? Place.None
+            : Place.Other
+        );
+        JsonText.PrintMembers(_text, groups[Place.Logical], IsNormal, first: ",");
+        JsonText.PrintMembers(_text, groups[Place.Other], IsNormal, first: ",");
+    }
+
+    private enum Place
+    {
+        Logical,
+        Other,
+        None,
+    }
 }

@@ -22,7 +22,10 @@ internal sealed class AvroSchema : ParsedSchema
 
     public AvroType Root { get; }
 
-    public override string Print(bool normalize) => new AvroPrinter(_names, normalize).Print(Root);
+    public override string Print(bool normalize) =>
+        new AvroPrinter(_names, normalize ? AvroForm.Normal : AvroForm.Plain).Print(Root);
+
+    public override string PrintMeaning() => new AvroPrinter(_names, AvroForm.Meaning).Print(Root);
 
     protected override void Compare(
         ParsedSchema writer,

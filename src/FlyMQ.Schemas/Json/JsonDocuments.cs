@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using static FlyMQ.Schemas.SchemaException;
 
@@ -7,6 +9,9 @@ namespace FlyMQ.Schemas.Json;
 /// <summary>The texts of a JSON Schema and its references, and the place that each <c>$ref</c> means. Nothing is ever fetched.</summary>
 internal sealed class JsonDocuments
 {
+    /// <summary>The name under which a scope has the root of <c>$recursiveAnchor</c>.</summary>
+    private const string RecursiveAnchor = "";
+
     private static readonly Uri Nowhere = new("schema://registry/");
 
     private readonly Budget _budget;
@@ -14,6 +19,10 @@ internal sealed class JsonDocuments
 
     // A schema may define an id that a reference has too. The first one counts, and the schema is read first.
     private readonly Dictionary<string, Resource> _byUri = new(StringComparer.Ordinal);
+
+    // An anchor that only one resource declares means the same in every scope.
+    private readonly Dictionary<string, int> _declarations = new(StringComparer.Ordinal);
+    private readonly Dictionary<(DynamicScope Outer, JsonNode Root), DynamicScope> _scopes = [];
 
     /// <param name="sources">The schema comes last, after all that it refers to.</param>
     public JsonDocuments(IReadOnlyList<SchemaSource> sources, Budget budget)
@@ -76,6 +85,39 @@ internal sealed class JsonDocuments
             fragment is "" or ['/', ..] ? Follow(resource.Root, fragment) : resource.Anchors.GetValueOrDefault(fragment)
         ) ?? throw new SchemaException($"The $ref {Quote(reference)} points to nothing.");
     }
+
+    /// <summary>The scope of a schema that is reached from within another scope. It is the same object unless it gains an anchor.</summary>
+    public DynamicScope Enter(DynamicScope outer, JsonNode node)
+    {
+        if (_declarations.Count == 0 || ResourceOf(node) is not { DynamicAnchors.Count: > 0 } resource)
+        {
+            return outer;
+        }
+
+        if (!_scopes.TryGetValue((outer, resource.Root), out var scope))
+        {
+            _budget.Spend(8 * resource.DynamicAnchors.Count);
+            var gained = resource
+                .DynamicAnchors.Where(anchor => _declarations[anchor.Key] > 1 && !outer.Anchors.ContainsKey(anchor.Key))
+                .ToList();
+            _scopes[(outer, resource.Root)] = scope = gained.Count == 0 ? outer : new(outer.Anchors.AddRange(gained));
+        }
+
+        return scope;
+    }
+
+    /// <summary>The place that a <c>$dynamicRef</c> or <c>$recursiveRef</c> means in a scope.</summary>
+    /// <param name="target">The place that it would mean as a <c>$ref</c>. Unless that has the anchor, it stays.</param>
+    public JsonNode Redirect(JsonNode target, string keyword, string reference, DynamicScope scope) =>
+        (
+            keyword == "$recursiveRef" ? RecursiveAnchor
+            : reference.Split('#', 2) is [_, [_, ..] name] ? name
+            : null
+        )
+            is { } anchor
+        && ResourceOf(target).DynamicAnchors.GetValueOrDefault(anchor) == target
+            ? scope.Anchors.GetValueOrDefault(anchor, target)
+            : target;
 
     private static string KeyOf(Uri address) => address.AbsoluteUri.Split('#')[0];
 
@@ -176,6 +218,15 @@ internal sealed class JsonDocuments
             resource.Anchors.TryAdd(anchor, schema);
         }
 
+        var dynamic =
+            schema == resource.Root && JsonText.KindOf(schema["$recursiveAnchor"]) == JsonValueKind.True
+                ? RecursiveAnchor
+                : JsonText.StringOf(schema["$dynamicAnchor"]);
+        if (dynamic is not null && resource.DynamicAnchors.TryAdd(dynamic, schema))
+        {
+            _declarations[dynamic] = _declarations.GetValueOrDefault(dynamic) + 1;
+        }
+
         foreach (var (keyword, value) in schema)
         {
             IEnumerable<JsonNode?> inner = keyword switch
@@ -201,5 +252,15 @@ internal sealed class JsonDocuments
     private sealed record Resource(JsonNode Root, Uri Address, bool IsModern, Dictionary<string, JsonNode> Named)
     {
         public Dictionary<string, JsonNode> Anchors { get; } = new(StringComparer.Ordinal);
+
+        public Dictionary<string, JsonNode> DynamicAnchors { get; } = new(StringComparer.Ordinal);
     }
+}
+
+/// <summary>For each dynamic anchor, the outermost schema that declares it on the way from the root.</summary>
+internal sealed class DynamicScope(ImmutableDictionary<string, JsonNode> anchors)
+{
+    public static readonly DynamicScope Empty = new(ImmutableDictionary<string, JsonNode>.Empty);
+
+    public ImmutableDictionary<string, JsonNode> Anchors => anchors;
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace FlyMQ.Schemas.Json;
@@ -30,6 +31,8 @@ internal sealed class JsonSchema : ParsedSchema
 
     public override string Print(bool normalize) => JsonText.Print(_document, sortsKeys: normalize);
 
+    public override string PrintMeaning() => JsonText.Print(WithShortNumbers(_document), sortsKeys: true);
+
     protected override void Compare(
         ParsedSchema writer,
         ComparisonOptions options,
@@ -45,4 +48,19 @@ internal sealed class JsonSchema : ParsedSchema
             found.Add(problem);
         }
     }
+
+    /// <summary>Some libraries write the bound 10 as 10.0.</summary>
+    private static JsonNode? WithShortNumbers(JsonNode? node) =>
+        node switch
+        {
+            JsonObject members => new JsonObject(
+                members.Select(member => KeyValuePair.Create(member.Key, WithShortNumbers(member.Value)))
+            ),
+            JsonArray items => new JsonArray([.. items.Select(WithShortNumbers)]),
+            _ when JsonText.KindOf(node) == JsonValueKind.Number
+                    && JsonText.DigitsOf(node!) is var digits
+                    && digits.Contains('.', StringComparison.Ordinal)
+                    && !digits.AsSpan().ContainsAny('e', 'E') => JsonNode.Parse(digits.TrimEnd('0').TrimEnd('.')),
+            _ => node?.DeepClone(),
+        };
 }

@@ -7,9 +7,13 @@ namespace FlyMQ.Schemas.Json;
 /// <summary>Makes the graph of a JSON Schema, and checks the form of its keywords. Schemas wait in a queue, because references can form chains of any length.</summary>
 internal sealed class SubschemaBuilder(JsonDocuments documents, Budget budget)
 {
-    private readonly Dictionary<JsonNode, Subschema> _built = new(ReferenceEqualityComparer.Instance);
-    private readonly Queue<(JsonObject Node, Subschema Schema)> _waiting = [];
-    private readonly List<JsonObject> _definitions = [];
+    // One definition is built once for each scope, because its dynamic references may differ.
+    private readonly Dictionary<(JsonNode Node, DynamicScope Scope), Subschema> _built = [];
+    private readonly Queue<(JsonObject Node, DynamicScope Scope, Subschema Schema)> _waiting = [];
+    private readonly HashSet<JsonObject> _definitions = [];
+
+    // That of the schema which is being filled.
+    private DynamicScope _scope = DynamicScope.Empty;
 
     /// <summary>Every schema that a value can meet.</summary>
     public IReadOnlyCollection<Subschema> All => _built.Values;
@@ -21,7 +25,7 @@ internal sealed class SubschemaBuilder(JsonDocuments documents, Budget budget)
     {
         var schema = Of(root, "A schema");
         FillWaiting();
-        Flaw = new SubschemaBuilder(documents, budget).FlawOf(_definitions, _built);
+        Flaw = new SubschemaBuilder(documents, budget).FlawOf(_definitions, [.. _built.Keys.Select(key => key.Node)]);
         return schema;
     }
 
@@ -41,23 +45,24 @@ internal sealed class SubschemaBuilder(JsonDocuments documents, Budget budget)
             };
         }
 
-        if (!_built.TryGetValue(definition, out var schema))
+        var scope = documents.Enter(_scope, definition);
+        if (!_built.TryGetValue((definition, scope), out var schema))
         {
             budget.Spend(8);
-            _built[definition] = schema = new Subschema();
-            _waiting.Enqueue((definition, schema));
+            _built[(definition, scope)] = schema = new Subschema();
+            _waiting.Enqueue((definition, scope, schema));
         }
 
         return schema;
     }
 
-    private string? FlawOf(List<JsonObject> definitions, Dictionary<JsonNode, Subschema> used)
+    private string? FlawOf(HashSet<JsonObject> definitions, HashSet<JsonNode> used)
     {
         try
         {
             foreach (var (name, definition) in definitions.SelectMany(map => map))
             {
-                if (definition is null || !used.ContainsKey(definition))
+                if (definition is null || !used.Contains(definition))
                 {
                     Of(definition, $"The definition {Quote(name)}");
                 }
@@ -76,6 +81,7 @@ internal sealed class SubschemaBuilder(JsonDocuments documents, Budget budget)
     {
         while (_waiting.TryDequeue(out var next))
         {
+            _scope = next.Scope;
             Fill(next.Schema, next.Node);
         }
     }
@@ -83,14 +89,21 @@ internal sealed class SubschemaBuilder(JsonDocuments documents, Budget budget)
     private void Fill(Subschema schema, JsonObject node)
     {
         var isModern = documents.IsModern(node);
+        // Each further scope reads the same keywords again.
+        budget.Spend(_scope == DynamicScope.Empty ? 0 : node.Sum(keyword => (keyword.Value as JsonArray)?.Count ?? 1));
         schema.HasDefault = node.ContainsKey("default");
-        _definitions.AddRange(new[] { node["definitions"], node["$defs"] }.OfType<JsonObject>());
+        _definitions.UnionWith(new[] { node["definitions"], node["$defs"] }.OfType<JsonObject>());
         foreach (var keyword in isModern ? ["$ref", "$dynamicRef", "$recursiveRef"] : new[] { "$ref" })
         {
             if (node.TryGetPropertyValue(keyword, out var value))
             {
                 var reference = JsonText.StringOf(value) ?? throw KeywordReader.Wrong(keyword, value, "a string");
                 var target = documents.Resolve(node, reference);
+                if (target is not null && keyword != "$ref")
+                {
+                    target = documents.Redirect(target, keyword, reference, _scope);
+                }
+
                 schema.Parts.Add(target is null ? Subschema.Anything : Of(target, $"The target of {Quote(reference)}"));
             }
         }

@@ -145,10 +145,15 @@ internal static class DescriptorWriter
 
     private static void Options(WireWriter wire, int number, ProtoOptions options)
     {
-        if (!options.Encoded.IsEmpty)
+        if (options is { Encoded.IsEmpty: true, Undefined: [] })
         {
-            wire.Bytes(number, options.Encoded);
+            return;
         }
+
+        var all = new WireWriter();
+        all.Raw(options.Encoded);
+        options.Undefined.ToList().ForEach(option => UninterpretedOptions.Write(all, option));
+        wire.Bytes(number, all.Written);
     }
 
     private static string? NameOf(ProtoSymbol? symbol) => symbol is null ? null : $".{symbol.FullName}";

@@ -61,7 +61,7 @@ internal sealed class MessageShape
     /// <summary>The shapes of all messages in some files, which are linked.</summary>
     public static Dictionary<ProtoMessage, MessageShape> AllOf(IReadOnlyList<ProtoFile> files)
     {
-        var all = files.SelectMany(file => MessagesIn(file).Select(message => (file, message))).ToList();
+        var all = files.SelectMany(file => file.AllMessages.Select(message => (file, message))).ToList();
         var shapes = all.ToDictionary(found => found.message, found => new MessageShape(found.message));
         all.ForEach(found => shapes[found.message].Fill(found.message, found.file, shapes));
         return shapes;
@@ -69,9 +69,6 @@ internal sealed class MessageShape
 
     /// <summary>The place in <see cref="Fields"/>; negative if the message has no such field.</summary>
     public int IndexOf(int number) => Numbers.AsSpan().BinarySearch(number);
-
-    private static IEnumerable<ProtoMessage> MessagesIn(ProtoContainer container) =>
-        container.Messages.SelectMany(message => MessagesIn(message).Prepend(message));
 
     private void Fill(ProtoMessage message, ProtoFile file, Dictionary<ProtoMessage, MessageShape> shapes)
     {

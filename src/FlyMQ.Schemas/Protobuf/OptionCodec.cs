@@ -7,15 +7,13 @@ namespace FlyMQ.Schemas.Protobuf;
 /// Gives options one form, whether they came as text or in a descriptor. It encodes what is written, and decodes that
 /// again. An option that nothing defines stays as it was written.
 /// </summary>
-/// <param name="extensions">Those of the schema and its imports, by the full name of their message and their number.</param>
-internal sealed class OptionCodec(
-    IReadOnlyDictionary<(string Extendee, int Number), ProtoField> extensions,
-    Budget budget
-)
+/// <param name="names">Those of the schema and its imports.</param>
+/// <param name="standard">See <see cref="BuiltInImports.Standard"/>.</param>
+internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget budget)
 {
     private const string Features = "features";
 
-    /// <summary>The first option whose value is not of its type; null if there is none.</summary>
+    /// <summary>The first option whose value is not of its type, or that no text can spell; null if there is none.</summary>
     public string? Flaw { get; private set; }
 
     /// <param name="kind">The message of descriptor.proto that they are, such as <c>FieldOptions</c>.</param>
@@ -27,9 +25,21 @@ internal sealed class OptionCodec(
             return;
         }
 
-        var (type, wire, undefined) = (BuiltInImports.OptionsOf(kind), new WireWriter(), new List<ProtoOption>());
-        wire.Raw(options.Encoded);
-        foreach (var option in options.Written)
+        var type = (ProtoMessage)standard.Root.Child("google")!.Child("protobuf")!.Child(kind)!.Definition!;
+        var (wire, written, undefined) = (new WireWriter(), options.Written.ToList(), new List<ProtoOption>());
+        foreach (var field in WireReader.FieldsOf(options.Encoded, budget))
+        {
+            if (field is { Number: UninterpretedOptions.Number, Type: WireType.Length })
+            {
+                written.Add(UninterpretedOptions.Read(field.Bytes, budget));
+            }
+            else
+            {
+                wire.Add(field);
+            }
+        }
+
+        foreach (var option in written)
         {
             var one = new WireWriter();
             if (Encode(one, type, option, step: 0, scope, depth: 1))
@@ -50,6 +60,7 @@ internal sealed class OptionCodec(
         var ordered = new WireWriter();
         decoded.ForEach(option => Encode(ordered, type, option, step: 0, scope, depth: 1));
         (options.Encoded, options.Written) = (ordered.Written, [.. decoded.SelectMany(AsStatements), .. undefined]);
+        options.Undefined = undefined;
     }
 
     /// <summary>A declaration cannot have a list as an option's value, and features are usually written one by one.</summary>
@@ -72,10 +83,23 @@ internal sealed class OptionCodec(
                         ? group
                         : null
                 )
-        : scope.Find(name.Name, isType: false, budget)?.Definition is ProtoField { Symbol: not null } extension
-        && extension.Extendee!.FullName == type.Symbol.FullName
+        : Find(name.Name, scope)?.Definition is ProtoField { Symbol: { } symbol } named
+        && ExtensionOf(type, named.Number) is { } extension
+        && extension.Symbol!.FullName == symbol.FullName
             ? extension
         : null;
+
+    private ProtoSymbol? Find(string extension, ProtoSymbol scope) =>
+        scope.Find(extension, isType: false, budget) ?? standard.Root.Find(extension, isType: false, budget);
+
+    private ProtoField? ExtensionOf(ProtoMessage type, int number) =>
+        names.Extensions.GetValueOrDefault((type.Symbol.FullName, number))
+        ?? standard.Extensions.GetValueOrDefault((type.Symbol.FullName, number));
+
+    private void Lose(ProtoMessage type, int number) =>
+        Flaw ??= FormattableString.Invariant(
+            $"An option sets field {number} of {SchemaException.Quote(type.Symbol.FullName)}, which no import defines with that type. Import its file through a reference."
+        );
 
     /// <param name="step">The part of the option's name that is a field of <paramref name="type"/>.</param>
     private bool Encode(WireWriter wire, ProtoMessage type, ProtoOption option, int step, ProtoSymbol scope, int depth)
@@ -160,7 +184,7 @@ internal sealed class OptionCodec(
             }
         );
 
-    /// <summary>One option for each field, in the order of their numbers. Fields that nothing defines are left out.</summary>
+    /// <summary>One option for each field, in the order of their numbers. A field that nothing defines is a flaw.</summary>
     private List<ProtoOption> Decode(ReadOnlyMemory<byte> bytes, ProtoMessage type, ProtoSymbol scope, int depth)
     {
         SchemaLimits.RequireDepth(depth);
@@ -172,21 +196,19 @@ internal sealed class OptionCodec(
                 .GroupBy(wire => wire.Number, SeededComparer<int>.Instance)
         )
         {
-            if (
-                (
-                    type.FieldsByNumber.GetValueOrDefault(same.Key)
-                    ?? extensions.GetValueOrDefault((type.Symbol.FullName, same.Key))
-                )
-                is not { } field
-            )
+            if ((type.FieldsByNumber.GetValueOrDefault(same.Key) ?? ExtensionOf(type, same.Key)) is not { } field)
             {
+                Lose(type, same.Key);
                 continue;
             }
 
             var expected = field.IsDelimited ? WireType.StartGroup : WireReader.TypeOf(field.Kind);
-            var values = same.SelectMany(wire => WireReader.Unpacked(wire, expected, budget))
-                .Where(wire => wire.Type == expected)
-                .ToList();
+            var values = same.SelectMany(wire => WireReader.Unpacked(wire, expected, budget)).ToList();
+            if (values.RemoveAll(wire => wire.Type != expected) > 0)
+            {
+                Lose(type, same.Key);
+            }
+
             if (values.Count > 0)
             {
                 options.Add(
@@ -213,8 +235,7 @@ internal sealed class OptionCodec(
 
     private OptionName NameOf(ProtoField field, ProtoSymbol scope) =>
         field.Symbol is not { } extension ? new(field.Name, IsExtension: false)
-        : scope.Find(extension.FullName, isType: false, budget) == extension
-            ? new(extension.FullName, IsExtension: true)
+        : Find(extension.FullName, scope) == extension ? new(extension.FullName, IsExtension: true)
         : new($".{extension.FullName}", IsExtension: true);
 
     private OptionValue ValueOf(ProtoField field, WireField wire, ProtoSymbol scope, int depth)

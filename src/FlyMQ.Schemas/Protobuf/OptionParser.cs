@@ -25,7 +25,8 @@ internal sealed class OptionParser(ProtoTokens tokens)
         }
     }
 
-    private ProtoOption Assignment()
+    /// <summary>Reads <c>name = value</c>.</summary>
+    public ProtoOption Assignment()
     {
         List<OptionName> path = [];
         do

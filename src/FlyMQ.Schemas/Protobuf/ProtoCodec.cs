@@ -3,14 +3,18 @@ using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Schemas.Protobuf;
 
-/// <summary>
-/// Protobuf's binary encoding. Message indexes say which of the file's messages a value is: their count, and then the
-/// place on each level, all as zigzag varints. A lone 0 means the first message.
-/// </summary>
-internal sealed class ProtoCodec(ProtobufSchema schema) : ValueCodec
+/// <summary>Protobuf's binary encoding, after the <see cref="MessageIndexes"/>.</summary>
+internal sealed class ProtoCodec : ValueCodec
 {
-    private readonly ProtoFile _file = schema.File;
-    private readonly Dictionary<ProtoMessage, MessageShape> _shapes = MessageShape.AllOf(schema.Files);
+    private readonly ProtoFile _file;
+    private readonly Dictionary<ProtoMessage, MessageShape> _shapes;
+    private readonly MessageIndexes _indexes;
+
+    public ProtoCodec(ProtobufSchema schema)
+    {
+        (_file, _shapes) = (schema.File, MessageShape.AllOf(schema.Files));
+        _indexes = new(_file, _shapes);
+    }
 
     public override ReadOnlySpan<byte> Decode(EncodedValue value, ValueWork work)
     {
@@ -30,7 +34,7 @@ internal sealed class ProtoCodec(ProtobufSchema schema) : ValueCodec
         using var document = JsonInput.Parse(json, work);
         var writer = new ValueWriter(work);
         new ProtoEncoder(writer, work).WriteMessage(_shapes[type], document.RootElement);
-        return (IndexesOf(type, work), writer.ToArray());
+        return (_indexes.Of(type, work), writer.ToArray());
     }
 
     public override string? RecordNameOf(EncodedValue value) => MessageOf(value, out _)?.Symbol.FullName;
@@ -50,43 +54,14 @@ internal sealed class ProtoCodec(ProtobufSchema schema) : ValueCodec
         payload = value.Payload;
         if (value.HasHeader)
         {
-            return value.RestOfHeader.IsEmpty ? _file.Messages.FirstOrDefault() : Follow(value.RestOfHeader, out _);
-        }
-
-        if (Follow(payload, out var length) is { } named)
-        {
-            payload = payload[length..];
-            return named;
+            return value.RestOfHeader.IsEmpty
+                ? _file.Messages.FirstOrDefault()
+                : _indexes.Find(value.RestOfHeader, ref payload);
         }
 
         // The serializer of KafkaJS writes no indexes. A field's tag is 8 or more, which would be four levels or more.
-        return payload is [] or [>= 8, ..] ? _file.Messages.FirstOrDefault() : null;
-    }
-
-    private ProtoMessage? Follow(ReadOnlySpan<byte> indexes, out int length)
-    {
-        if (!Varint.TryRead(indexes, out var count, out length) || count <= 0)
-        {
-            return length > 0 && count == 0 ? _file.Messages.FirstOrDefault() : null;
-        }
-
-        ProtoContainer container = _file;
-        for (; count > 0; count--)
-        {
-            if (
-                !Varint.TryRead(indexes[length..], out var index, out var read)
-                || index < 0
-                || index >= container.Messages.Count
-            )
-            {
-                return null;
-            }
-
-            length += read;
-            container = container.Messages[(int)index];
-        }
-
-        return (ProtoMessage)container;
+        return _indexes.Find(header: [], ref payload)
+            ?? (payload is [] or [>= 8, ..] ? _file.Messages.FirstOrDefault() : null);
     }
 
     /// <param name="name">With the file's package, or without it.</param>
@@ -106,26 +81,7 @@ internal sealed class ProtoCodec(ProtobufSchema schema) : ValueCodec
                 .Aggregate((ProtoContainer?)_file, (container, part) =>
                 {
                     work.Spend(container?.Messages.Count / 8 ?? 0);
-                    return container?.Messages.Find(message => message.Name == part);
+                    return container?.Messages.Find(message => message.Name == part && !message.IsEntry);
                 }) as ProtoMessage;
-    }
-
-    private byte[] IndexesOf(ProtoMessage message, ValueWork work)
-    {
-        var places = new Stack<int>();
-        for (ProtoContainer inner = message; inner != _file; )
-        {
-            var outer = inner.Symbol.Parent!.Definition as ProtoContainer ?? _file;
-            places.Push(outer.Messages.IndexOf((ProtoMessage)inner));
-            inner = outer;
-        }
-
-        var writer = new ValueWriter(work);
-        foreach (var number in places.Count == 1 && places.Peek() == 0 ? [0] : places.Prepend(places.Count))
-        {
-            writer.ZigZag(number);
-        }
-
-        return writer.ToArray();
     }
 }

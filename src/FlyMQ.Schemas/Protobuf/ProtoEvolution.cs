@@ -3,8 +3,9 @@ using static FlyMQ.Schemas.SchemaException;
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>
-/// Tells whether a reader's messages can decode what a writer's have encoded. Fields match by their numbers. Pairs of
-/// messages wait in a queue, because messages can form chains of any length.
+/// Tells whether a reader's messages can decode what a writer's have encoded. Fields, oneofs and the messages of fields
+/// match by numbers. Only the file's own messages match by name, because a deserializer picks a record's class by it.
+/// Pairs of messages wait in a queue, because messages can form chains of any length.
 /// </summary>
 internal sealed class ProtoEvolution(Incompatibilities found, Budget budget)
 {
@@ -53,7 +54,7 @@ internal sealed class ProtoEvolution(Incompatibilities found, Budget budget)
     /// <summary>A record may be any message of its schema, so the reader needs them all.</summary>
     private void Pair(ProtoContainer reader, ProtoContainer writer)
     {
-        foreach (var message in writer.Messages.Where(message => !message.IsInline))
+        foreach (var message in writer.Messages.Where(message => !message.IsInline && !message.IsMapEntry))
         {
             if (reader.Symbol.Child(budget.Spend(message.Name))?.Definition is ProtoMessage same)
             {
@@ -116,12 +117,7 @@ internal sealed class ProtoEvolution(Incompatibilities found, Budget budget)
     private void Compare(ProtoField reader, ProtoField writer, SchemaPath path)
     {
         var family = FamilyOf(reader);
-        // The entry of a map is named after its field, which may get another name.
-        var areMaps = reader.Message?.IsMapEntry == true && writer.Message?.IsMapEntry == true;
-        if (
-            family != FamilyOf(writer)
-            || (reader.Message is not null && !areMaps && budget.Spend(reader.Type!.FullName) != writer.Type!.FullName)
-        )
+        if (family != FamilyOf(writer))
         {
             var rule =
                 reader.Message is not null && writer.Message is not null ? "FIELD_NAMED_TYPE_CHANGED"
@@ -152,14 +148,20 @@ internal sealed class ProtoEvolution(Incompatibilities found, Budget budget)
 
     private void CompareOneofs(ProtoMessage reader, ProtoMessage writer, SchemaPath path)
     {
-        var written = writer
-            .Fields.Where(field => field.Oneof is not null)
-            .ToLookup(field => field.Oneof!.Name, StringComparer.Ordinal);
+        var written = writer.Fields.Where(field => field.Oneof is not null).ToLookup(field => field.Oneof!);
         foreach (var members in reader.Fields.Where(field => field.Oneof is not null).GroupBy(field => field.Oneof!))
         {
             var name = members.Key.Name;
+            var known = members
+                .Select(field => writer.FieldsByNumber.GetValueOrDefault(field.Number))
+                .OfType<ProtoField>()
+                .ToList();
             if (
-                written[name]
+                known
+                    .Select(field => field.Oneof)
+                    .OfType<ProtoOneof>()
+                    .Distinct()
+                    .SelectMany(oneof => written[oneof])
                     .FirstOrDefault(field =>
                         reader.FieldsByNumber.GetValueOrDefault(field.Number)?.Oneof != members.Key
                     ) is
@@ -173,9 +175,6 @@ internal sealed class ProtoEvolution(Incompatibilities found, Budget budget)
                 );
             }
 
-            var known = members
-                .Select(field => writer.FieldsByNumber.GetValueOrDefault(field.Number))
-                .OfType<ProtoField>();
             if (known.DistinctBy(field => (object?)field.Oneof ?? field).Take(2).ToList() is [var one, var other])
             {
                 found.Add(

@@ -8,6 +8,10 @@ internal abstract class ProtoContainer
     /// <summary>In their order, with the entries of maps and the groups. A record names its message by its place here.</summary>
     public List<ProtoMessage> Messages { get; } = [];
 
+    /// <summary>Those on all levels.</summary>
+    public IEnumerable<ProtoMessage> AllMessages =>
+        Messages.SelectMany(message => message.AllMessages.Prepend(message));
+
     public List<ProtoEnum> Enums { get; } = [];
 
     public List<ProtoField> Extensions { get; } = [];
@@ -25,7 +29,12 @@ internal sealed class ProtoFile : ProtoContainer
         Editions = "editions";
 
     /// <summary>The editions by their names, with their numbers in a descriptor.</summary>
-    public static readonly IReadOnlyList<(string Name, int Number)> KnownEditions = [("2023", 1000), ("2024", 1001)];
+    public static readonly IReadOnlyList<(string Name, int Number)> KnownEditions =
+    [
+        ("2023", 1000),
+        ("2024", 1001),
+        ("2026", 1002),
+    ];
 
     public string Syntax { get; set; } = Proto2;
 
@@ -68,6 +77,15 @@ internal sealed class ProtoMessage : ProtoContainer
 
     /// <summary>The entry of a map, or a group. Its field defines it.</summary>
     public bool IsInline { get; set; }
+
+    /// <summary>The entry of a map that a field uses.</summary>
+    public bool IsEntry { get; set; }
+
+    /// <summary>An entry that its text has only as <c>map&lt;,&gt;</c>.</summary>
+    public bool IsImplied { get; init; }
+
+    /// <summary>An entry that its source has as a message, before another message. Its writer counts it in that one's index.</summary>
+    public bool IsSpelledOut { get; set; }
 
     public bool IsMapEntry => Options.Has("map_entry", "true");
 }

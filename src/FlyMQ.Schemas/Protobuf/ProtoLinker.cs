@@ -3,22 +3,30 @@ using static FlyMQ.Schemas.SchemaException;
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>Finds what the names in a schema and its imports mean, and has <see cref="ProtoRules"/> check each declaration.</summary>
-internal sealed class ProtoLinker(Budget budget)
+/// <param name="names">Gains those of the files.</param>
+/// <param name="standard">See <see cref="BuiltInImports.Standard"/>.</param>
+internal sealed class ProtoLinker(ProtoNames names, ProtoNames standard, Budget budget)
 {
-    private readonly ProtoSymbol _root = ProtoSymbol.NewRoot();
-    private readonly Dictionary<(string Extendee, int Number), ProtoField> _extensions = [];
-
-    /// <summary>Links files that may use each other's types.</summary>
+    /// <summary>Links files that may use each other's types. One that is linked already only lends its names.</summary>
     /// <returns>See <see cref="ParsedSchema.Flaw"/>. Only the first file's options are looked at.</returns>
-    public string? Link(IReadOnlyList<ProtoFile> files)
+    public string? Link(IReadOnlyList<ProtoFile> all)
     {
-        foreach (var file in files)
+        List<ProtoFile> files = [];
+        foreach (var file in all)
         {
             var parts = file.Package.Length == 0 ? [] : SchemaLimits.RequireName(file.Package).Split('.');
             SchemaLimits.RequireDepth(parts.Length);
-            file.Symbol = parts.Aggregate(_root, (outer, part) =>
+            var package = parts.Aggregate(names.Root, (outer, part) =>
                 outer.Add(ProtoRules.RequireIdentifier(part), definition: null, budget)
             );
+            if (file.Symbol is { } linked)
+            {
+                package.Adopt(linked);
+                continue;
+            }
+
+            file.Symbol = package;
+            files.Add(file);
             Declare(file);
             file.Services.ForEach(service => Add(file, service.Name, service));
         }
@@ -35,7 +43,7 @@ internal sealed class ProtoLinker(Budget budget)
         }
 
         // An import's options can tell how its fields are encoded, so all are settled.
-        var codecs = files.Select(_ => new OptionCodec(_extensions, budget)).ToList();
+        var codecs = files.Select(_ => new OptionCodec(names, standard, budget)).ToList();
         foreach (var (file, codec) in files.Zip(codecs).Reverse())
         {
             SettleOptions(file, codec);
@@ -74,7 +82,7 @@ internal sealed class ProtoLinker(Budget budget)
             Resolve(field, container, file);
             field.Extendee = FindMessage(field.ExtendeeName ?? "", container.Symbol, field.Name);
             // Of two with one number, an option can name only the first.
-            if (!_extensions.TryAdd((field.Extendee.FullName, field.Number), field))
+            if (!names.Extensions.TryAdd((field.Extendee.FullName, field.Number), field))
             {
                 field.Symbol = null;
             }
@@ -161,11 +169,17 @@ internal sealed class ProtoLinker(Budget budget)
             if (field.Kind == ProtoKind.Group || ProtoRules.IsMap(field, container))
             {
                 field.IsInline = field.Message!.IsInline = true;
+                field.Message.IsEntry = field.Kind != ProtoKind.Group;
             }
             else if (field.Message is not null && container is not ProtoMessage { IsMapEntry: true })
             {
                 field.IsDelimited = (field.Options.WordOf(encoding) ?? file.Options.WordOf(encoding)) == "DELIMITED";
             }
+        }
+
+        foreach (var message in container.Messages.Take(container.Messages.FindLastIndex(inner => !inner.IsInline)))
+        {
+            message.IsSpelledOut = message is { IsEntry: true, IsImplied: false };
         }
     }
 }

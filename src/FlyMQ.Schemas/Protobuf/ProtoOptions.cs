@@ -8,6 +8,9 @@ internal sealed class ProtoOptions
     /// <summary>The options message of a descriptor. It lacks the options that nothing defines.</summary>
     public ReadOnlyMemory<byte> Encoded { get; set; }
 
+    /// <summary>Those of <see cref="Written"/> that nothing defines.</summary>
+    public IReadOnlyList<ProtoOption> Undefined { get; set; } = [];
+
     public void Add(ProtoOption option)
     {
         var all = Written as List<ProtoOption> ?? [.. Written];

@@ -234,6 +234,7 @@ internal sealed class ProtoParser
         var entry = new ProtoMessage
         {
             Name = field.TypeName = ProtoWords.EntryNameOf(field.Name),
+            IsImplied = true,
             Fields = { key, value },
         };
         entry.Options.Add(new ProtoOption([new("map_entry", IsExtension: false)], new OptionValue.Word("true")));

@@ -10,6 +10,8 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
     private readonly Budget _budget = Budget.ToParse();
     private string _indent = "";
 
+    private OptionPrinter Options => field ??= new(_text, _budget);
+
     public string Print()
     {
         Line(file.Edition is null ? $"syntax = \"{file.Syntax}\";" : $"edition = \"{file.Edition}\";");
@@ -39,9 +41,7 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         return _text.Finish();
     }
 
-    private static string Quoted(string text) => Quoted(Encoding.UTF8.GetBytes(text));
-
-    private static string Quoted(ReadOnlySpan<byte> bytes) => $"\"{ProtoWords.Escape(bytes, keepsLetters: true)}\"";
+    private static string Quoted(string text) => OptionPrinter.Quoted(Encoding.UTF8.GetBytes(text));
 
     private static string WordOf(ProtoVisibility visibility) =>
         visibility == ProtoVisibility.Unset ? ""
@@ -52,6 +52,11 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         normalize ? items.OrderBy(key, StringComparer.Ordinal) : items;
 
     private IEnumerable<T> Sorted<T>(IEnumerable<T> items, Func<T, int> key) => normalize ? items.OrderBy(key) : items;
+
+    /// <summary>Java's deserializer counts the blocks of this text. Its serializer counts entries too, unless it normalises.</summary>
+    private bool IsFolded(ProtoMessage message) => message.IsInline && (normalize || !message.IsSpelledOut);
+
+    private bool IsFolded(ProtoField field) => field.IsInline && IsFolded(field.Message!);
 
     private void Line(string line) => _text.Add(_indent).Add(line).Add("\n");
 
@@ -73,7 +78,7 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         MessagesBeforeInline(pending, count: 0);
         foreach (var same in container.Extensions.GroupBy(field => field.Extendee!))
         {
-            MessagesBeforeInline(pending, same.Count(field => field.IsInline));
+            MessagesBeforeInline(pending, same.Count(IsFolded));
             Block($"extend {NameOf(same.Key, container.Symbol)}", options: null, () =>
             {
                 foreach (var field in Sorted(same, field => field.Number))
@@ -99,11 +104,11 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
     {
         for (
             var left = count;
-            (left > 0 || count == 0) && pending.TryPeek(out var next) && (left > 0 || !next.IsInline);
+            (left > 0 || count == 0) && pending.TryPeek(out var next) && (left > 0 || !IsFolded(next));
 
         )
         {
-            if (pending.Dequeue().IsInline)
+            if (IsFolded(pending.Dequeue()))
             {
                 left--;
             }
@@ -123,7 +128,7 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
                     .GroupBy(field => (object?)field.Oneof ?? field)
             )
             {
-                if (together.Count(field => field.IsInline) is var inline and > 0)
+                if (together.Count(IsFolded) is var inline and > 0)
                 {
                     MessagesBeforeInline(pending, inline);
                 }
@@ -153,13 +158,13 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         var isGroup = field.Kind == ProtoKind.Group;
         var label = field.Label switch
         {
-            ProtoLabel.Repeated => field.IsInline && !isGroup ? "" : "repeated ",
+            ProtoLabel.Repeated => IsFolded(field) && !isGroup ? "" : "repeated ",
             ProtoLabel.Required => "required ",
             _ => field.IsProto3Optional || (file.Syntax == ProtoFile.Proto2 && field.Oneof is null) ? "optional " : "",
         };
         var typeAndName =
             isGroup ? $"group {field.Type!.Name}"
-            : field.IsInline
+            : IsFolded(field)
                 ? $"map<{string.Join(", ", field.Message!.Fields.Select(part => TypeOf(part, field.Message.Symbol)))}> {field.Name}"
             : $"{TypeOf(field, container.Symbol)} {field.Name}";
         List<ProtoOption> options = [.. Special("default", field.Default)];
@@ -253,7 +258,7 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         foreach (var option in options?.Written ?? [])
         {
             _text.Add(_indent).Add("option ");
-            Assignment(option);
+            Options.Assignment(option);
             _text.Add(";\n");
         }
     }
@@ -264,52 +269,9 @@ internal sealed class ProtoPrinter(ProtoFile file, bool normalize)
         _text.Add(_indent).Add(line);
         if (options.Count > 0)
         {
-            List(" [", options, Assignment, "]");
+            Options.List(" [", options, Options.Assignment, "]");
         }
 
         return _text;
-    }
-
-    private void Assignment(ProtoOption option)
-    {
-        _text
-            .Add(string.Join('.', option.Path.Select(part => part.IsExtension ? $"({part.Name})" : part.Name)))
-            .Add(" = ");
-        Value(option.Value);
-    }
-
-    private void Value(OptionValue value)
-    {
-        _budget.Spend();
-        switch (value)
-        {
-            case OptionValue.Aggregate aggregate:
-                List("{", aggregate.Fields, Member, "}");
-                break;
-            case OptionValue.Sequence list:
-                List("[", list.Items, Value, "]");
-                break;
-            default:
-                _text.Add(value is OptionValue.Literal text ? Quoted(text.Bytes.Span) : ((OptionValue.Word)value).Text);
-                break;
-        }
-
-        void Member(ProtoOption member)
-        {
-            _text.Add(member.Path[0].IsExtension ? $"[{member.Path[0].Name}]: " : $"{member.Path[0].Name}: ");
-            Value(member.Value);
-        }
-    }
-
-    private void List<T>(string open, IReadOnlyList<T> items, Action<T> print, string close)
-    {
-        _text.Add(open);
-        foreach (var (index, item) in items.Index())
-        {
-            _text.Add(index > 0 ? ", " : "");
-            print(item);
-        }
-
-        _text.Add(close);
     }
 }

@@ -35,14 +35,25 @@ internal sealed class ProtoSymbol
     {
         if (Child(name) is { } taken)
         {
-            return definition is null && taken.Definition is null
-                ? taken
-                : throw new SchemaException($"{SchemaException.Quote(taken.FullName)} is defined twice.");
+            return definition is null && taken.Definition is null ? taken : throw Twice(taken);
         }
 
         var added = new ProtoSymbol(this, name, definition);
         budget.Spend(added.FullName);
         return (_children ??= new(StringComparer.Ordinal))[name] = added;
+    }
+
+    /// <summary>Gives a package the members of the same package in another tree. They do not change.</summary>
+    /// <exception cref="SchemaException">A name is taken.</exception>
+    public void Adopt(ProtoSymbol package)
+    {
+        foreach (var (name, member) in package._children ?? [])
+        {
+            if (!(_children ??= new(StringComparer.Ordinal)).TryAdd(name, member))
+            {
+                throw Twice(member);
+            }
+        }
     }
 
     public ProtoSymbol? Child(string name) => _children?.GetValueOrDefault(name);
@@ -67,4 +78,16 @@ internal sealed class ProtoSymbol
 
         return null;
     }
+
+    private static SchemaException Twice(ProtoSymbol taken) =>
+        new($"{SchemaException.Quote(taken.FullName)} is defined twice.");
+}
+
+/// <summary>All that some files declare.</summary>
+internal sealed class ProtoNames
+{
+    public ProtoSymbol Root { get; } = ProtoSymbol.NewRoot();
+
+    /// <summary>By the full name of their message, and their number.</summary>
+    public Dictionary<(string Extendee, int Number), ProtoField> Extensions { get; } = [];
 }

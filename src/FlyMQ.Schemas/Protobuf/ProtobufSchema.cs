@@ -21,20 +21,25 @@ internal sealed class ProtobufSchema : ParsedSchema
         {
             foreach (var path in files[i].Imports.Select(import => import.Path).Where(imported.Add))
             {
-                var text = named.TryGetValue(path, out var source)
-                    ? read.Add(source)
-                        ? source.Text
-                        : null
-                    : BuiltInImports.TextOf(path)
-                        ?? throw new SchemaException(
-                            $"The import {SchemaException.Quote(path)} is none of the schema's references."
-                        );
-                files.AddRange(text is null ? [] : [Read(text, budget)]);
+                if (!named.TryGetValue(path, out var source))
+                {
+                    files.Add(
+                        BuiltInImports.Covers(path)
+                            ? BuiltInImports.FileOf(path, budget)
+                            : throw new SchemaException(
+                                $"The import {SchemaException.Quote(path)} is none of the schema's references."
+                            )
+                    );
+                }
+                else if (read.Add(source))
+                {
+                    files.Add(Read(source.Text, budget));
+                }
             }
         }
 
         Files = files;
-        Flaw = new ProtoLinker(budget).Link(files);
+        Flaw = new ProtoLinker(new ProtoNames(), BuiltInImports.Standard, budget).Link(files);
     }
 
     public override SchemaFormat Format => SchemaFormat.Protobuf;
@@ -44,10 +49,15 @@ internal sealed class ProtobufSchema : ParsedSchema
     /// <summary>The file, and all that it imports.</summary>
     public IReadOnlyList<ProtoFile> Files { get; }
 
+    /// <summary>Whether its plain text has the entry of a map as a message, so that the indexes of later messages count it.</summary>
+    public bool SpellsOutEntries => File.AllMessages.Any(message => message.IsSpelledOut);
+
     /// <summary>No text of Protobuf that declares anything is base64.</summary>
     public static bool IsDescriptor(string text) => Base64.IsValid(text);
 
     public override string Print(bool normalize) => new ProtoPrinter(File, normalize).Print();
+
+    public override string PrintMeaning() => Print(normalize: true);
 
     /// <summary>The schema as a <c>FileDescriptorProto</c> in base64.</summary>
     public string Serialize() => Convert.ToBase64String(DescriptorWriter.Write(File).Span);

@@ -118,20 +118,7 @@ public sealed class RegistryProcess
         string format
     )
     {
-        Programs.Require("node");
-        Programs.Require("npm");
-        var folder = SuiteEnvironment.HelperPath("schemas");
-        if (!File.Exists(Path.Combine(folder, "node_modules/.package-lock.json")))
-        {
-            var install = await ProgramRun.OfAsync(
-                "npm",
-                ["ci", "--ignore-scripts", "--no-audit", "--no-fund"],
-                folder: folder,
-                limit: TimeSpan.FromMinutes(10)
-            );
-            Installed.Require(install.ExitCode == 0, $"npm could not install the serializers: {install.Error}");
-        }
-
+        var folder = await InstallSerializersAsync();
         await using var broker = await StartAsync();
         using var registry = ClientOf(broker);
 
@@ -163,6 +150,49 @@ public sealed class RegistryProcess
             run.Succeeded().Lines
         );
         Assert.Equal("[1,2]", await registry.AskAsync("GET /subjects/orders-value/versions"));
+    }
+
+    [Theory]
+    [InlineData("avro")]
+    [InlineData("json")]
+    [InlineData("protobuf")]
+    public async Task Confluents_serializer_for_Node_masks_by_a_rule_with_a_reference_and_the_id_in_a_header(
+        string format
+    )
+    {
+        var folder = await InstallSerializersAsync();
+        await using var broker = await StartAsync();
+        using var registry = ClientOf(broker);
+
+        var run = await ProgramRun.OfAsync(
+            "node",
+            ["rules.js", format, broker.Address, $"http://127.0.0.1:{broker.SchemaPort}"],
+            folder: folder,
+            limit: TimeSpan.FromMinutes(5)
+        );
+
+        Assert.Equal(["__value_schema_id **** Ada"], run.Succeeded().Lines);
+        Assert.Equal("[1]", await registry.AskAsync("GET /subjects/payments-value/versions"));
+    }
+
+    /// <returns>The folder of the scripts.</returns>
+    private static async Task<string> InstallSerializersAsync()
+    {
+        Programs.Require("node");
+        Programs.Require("npm");
+        var folder = SuiteEnvironment.HelperPath("schemas");
+        if (!File.Exists(Path.Combine(folder, "node_modules/.package-lock.json")))
+        {
+            var install = await ProgramRun.OfAsync(
+                "npm",
+                ["ci", "--ignore-scripts", "--no-audit", "--no-fund"],
+                folder: folder,
+                limit: TimeSpan.FromMinutes(10)
+            );
+            Installed.Require(install.ExitCode == 0, $"npm could not install the serializers: {install.Error}");
+        }
+
+        return folder;
     }
 
     private static Task<BrokerProcess> StartAsync()

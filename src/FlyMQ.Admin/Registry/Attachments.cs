@@ -1,0 +1,77 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using FlyMQ.Schemas;
+
+namespace FlyMQ.Admin.Registry;
+
+/// <summary>Looks into the <c>metadata</c> and the <c>ruleSet</c> of a schema. Its methods parse, so they run as <see cref="SchemaWork"/>.</summary>
+internal static class Attachments
+{
+    /// <summary>Confluent's registry keeps a version's own number in this property.</summary>
+    private const string NumberKey = "confluent:version";
+
+    /// <summary>The number that metadata gives its version; null if it gives none.</summary>
+    public static string? NumberIn(string? metadata) => JsonText.StringOf(PropertiesOf(Parse(metadata))?[NumberKey]);
+
+    /// <summary>The metadata of one version as that of another.</summary>
+    public static string? Renumbered(string? metadata, long number)
+    {
+        var parsed = Parse(metadata);
+        if (PropertiesOf(parsed) is not { } properties || !properties.ContainsKey(NumberKey))
+        {
+            return metadata;
+        }
+
+        properties[NumberKey] = number.ToString(CultureInfo.InvariantCulture);
+        return JsonText.Print(parsed, sortsKeys: true);
+    }
+
+    /// <summary>A text that is the same however a client spells the two, and whatever number they give.</summary>
+    public static string MeaningOf(string? metadata, string? ruleSet)
+    {
+        var (about, rules) = (Parse(metadata) ?? [], Parse(ruleSet) ?? []);
+        PropertiesOf(about)?.Remove(NumberKey);
+        SortSet(about, "sensitive");
+        if (about["tags"] is JsonObject tags)
+        {
+            tags.Select(path => path.Key).ToList().ForEach(path => SortSet(tags, path));
+        }
+
+        foreach (var rule in rules.SelectMany(phase => phase.Value as JsonArray ?? []).OfType<JsonObject>())
+        {
+            SortSet(rule, "tags");
+            rule["kind"] ??= "TRANSFORM";
+            rule["mode"] ??= "WRITEREAD";
+            rule["disabled"] ??= false;
+            RemoveEmpty(rule);
+        }
+
+        return JsonText.Print(RemoveEmpty(about), sortsKeys: true)
+            + JsonText.Print(RemoveEmpty(rules), sortsKeys: true);
+    }
+
+    /// <summary>Whether a value is one that clients write for what is not set.</summary>
+    public static bool IsEmpty(JsonNode? value) =>
+        value is null or JsonObject { Count: 0 } or JsonArray { Count: 0 } || JsonText.StringOf(value) == "";
+
+    private static JsonObject? Parse(string? text) =>
+        text is null ? null : JsonText.Parse(text, Budget.ToParse()) as JsonObject;
+
+    private static JsonObject? PropertiesOf(JsonObject? metadata) => metadata?["properties"] as JsonObject;
+
+    private static void SortSet(JsonObject owner, string key)
+    {
+        if (owner[key] is JsonArray items)
+        {
+            owner[key] = new JsonArray([
+                .. items.OrderBy(JsonText.StringOf, StringComparer.Ordinal).Select(item => item?.DeepClone()),
+            ]);
+        }
+    }
+
+    private static JsonObject RemoveEmpty(JsonObject members)
+    {
+        members.Where(member => IsEmpty(member.Value)).ToList().ForEach(member => members.Remove(member.Key));
+        return members;
+    }
+}
