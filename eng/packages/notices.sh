@@ -29,7 +29,8 @@ text() {
 }
 license() {
   local file=$licenses/$2.txt
-  [ "$2" != Apache-2.0 ] || file=LICENSE
+  # Where a package offers a choice, ours is Apache's.
+  [[ $2 != Apache-2.0 && $2 != *' OR Apache-2.0' ]] || file=LICENSE
   [ -f "$file" ] || fail "$1 has the licence \"$2\". Put its text into $file."
   text "$1" "$file"
 }

@@ -5,21 +5,25 @@ namespace FlyMQ.Files;
 /// <summary>Undoes what editors and shells do to the files, passwords and paths that people give to a program.</summary>
 public static class WrittenText
 {
-    /// <summary>A text file as UTF-8 without a byte order mark. Windows' tools often save UTF-16.</summary>
-    public static byte[] AsUtf8(ReadOnlySpan<byte> file) =>
-        file switch
-        {
-            [0xEF, 0xBB, 0xBF, ..] => file[3..].ToArray(),
-            [0xFF, 0xFE, 0, 0, ..] => Convert(Encoding.UTF32, file[4..]),
-            [0xFF, 0xFE, ..] => Convert(Encoding.Unicode, file[2..]),
-            [0xFE, 0xFF, ..] => Convert(Encoding.BigEndianUnicode, file[2..]),
-            [not 0, 0, not 0, 0, ..] => Convert(Encoding.Unicode, file),
-            [0, not 0, 0, not 0, ..] => Convert(Encoding.BigEndianUnicode, file),
-            _ => file.ToArray(),
-        };
+    private const int BufferBytes = 4096;
 
-    /// <summary>The text of a file, in any encoding that <see cref="AsUtf8"/> knows.</summary>
-    public static string Decode(ReadOnlySpan<byte> file) => Encoding.UTF8.GetString(AsUtf8(file));
+    /// <summary>A text file as UTF-8 without a byte order mark. Windows' tools often save UTF-16, which has one.</summary>
+    /// <exception cref="IOException">The bytes are no text. The message has the line and the cause.</exception>
+    public static byte[] AsUtf8(ReadOnlySpan<byte> file)
+    {
+        using var text = new TextStream(new MemoryStream(file.ToArray()), BufferBytes);
+        using var utf8 = new MemoryStream(file.Length);
+        text.CopyTo(utf8);
+        return utf8.ToArray();
+    }
+
+    /// <summary>The characters of any bytes, with U+FFFD for those that are none.</summary>
+    /// <remarks>For a random secret, and for a file whose parser skips or judges them: PEM, and the broker's own.</remarks>
+    public static string Decode(ReadOnlySpan<byte> file)
+    {
+        using var reader = TextStream.ReaderOf(new MemoryStream(file.ToArray()), BufferBytes);
+        return reader.ReadToEnd().Replace(TextStream.Malformed, '\uFFFD');
+    }
 
     /// <summary>A value without the line end that <c>echo</c> or a file with CRLF leaves behind it.</summary>
     public static string WithoutLineEnd(string value) => value.TrimEnd('\r', '\n');
@@ -34,6 +38,18 @@ public static class WrittenText
         : string.IsNullOrEmpty(home) ? null
         : home.TrimEnd('/') + (path.Length == 1 ? "/" : path[1..]);
 
-    private static byte[] Convert(Encoding from, ReadOnlySpan<byte> bytes) =>
-        Encoding.UTF8.GetBytes(from.GetString(bytes));
+    /// <summary>The text of a file that somebody has written.</summary>
+    /// <param name="name">Begins the message.</param>
+    /// <exception cref="IOException">The bytes are no text.</exception>
+    internal static string Read(ReadOnlySpan<byte> file, string name)
+    {
+        try
+        {
+            return Encoding.UTF8.GetString(AsUtf8(file));
+        }
+        catch (NoTextException error)
+        {
+            throw new IOException($"{name} {error.Fault}", error);
+        }
+    }
 }

@@ -32,7 +32,7 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
     [Theory]
     [InlineData("utf-8", "\r\n")]
     [InlineData("utf-16", "\r\n")]
-    [InlineData("iso-8859-1", "\r")]
+    [InlineData("utf-32", "\r")]
     public void Encodings_and_line_ends_change_nothing(string name, string lineEnd)
     {
         var encoding = Encoding.GetEncoding(name);
@@ -43,6 +43,13 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
         );
         var file = Write([.. encoding.GetPreamble(), .. encoding.GetBytes(text)]);
         Assert.Equal(new MirrorSasl("PLAIN", "anna", "Käse"), SourceSettings.Of("kafka:9092", file).Sasl);
+    }
+
+    [Fact]
+    public void Another_encoding_is_not_guessed()
+    {
+        var error = Assert.Throws<IOException>(() => Write(Encoding.Latin1.GetBytes("group.id=a\nsasl.password=Käse")));
+        Assert.Contains("is not UTF-8 in line 2", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -92,7 +92,7 @@ public sealed class DecodingTests(SharedBroker broker)
             ],
             broker.Read("proto").Select(record => record.Message.Value)
         );
-        (await broker.TryAsync(produce, "{\n  \"n\": 1\n}\n")).FailedWith(
+        (await broker.TryAsync($"{produce} --raw", "{\n  \"n\": 1\n}\n")).FailedWith(
             "Each line is a record, and this JSON has several."
         );
         (await broker.TryAsync("produce proto --encode", "{}")).FailedWith("The subject 'proto-value' does not exist.");
@@ -153,6 +153,27 @@ public sealed class DecodingTests(SharedBroker broker)
         await broker.RunAsync($"produce {topic} --encode --input files '{path}'");
 
         Assert.Equal(["""{"id":1,"note":"Köln"}"""], (await broker.RunAsync($"consume {topic} --decode")).Lines);
+    }
+
+    [Fact]
+    public async Task Objects_are_encoded_in_any_layout_and_an_array_stays_whole_if_the_schema_takes_one()
+    {
+        await RegisterAsync("laid-out-value", Order);
+        await RegisterAsync("lists-value", $$"""{"type":"array","items":{{Order}}}""");
+        await Task.WhenAll(broker.CreateAsync("laid-out"), broker.CreateAsync("lists"));
+        const string List = """[{"id":1,"note":""},{"id":2,"note":""}]""";
+
+        await broker.RunAsync(
+            "produce laid-out --encode",
+            $"{List}\n\n// more\n[\n  {{\n    \"id\": 3\n  }}\n]\n{{\"id\": 4}}"
+        );
+        await broker.RunAsync("produce lists --encode", List);
+
+        Assert.Equal(
+            Enumerable.Range(1, 4).Select(id => $$"""{"id":{{id}},"note":""}"""),
+            (await broker.RunAsync("consume laid-out --decode")).Lines
+        );
+        Assert.Equal([List], (await broker.RunAsync("consume lists --decode")).Lines);
     }
 
     private static byte[] Framed(int id, params byte[] payload) =>

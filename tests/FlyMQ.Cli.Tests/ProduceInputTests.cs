@@ -14,17 +14,67 @@ public sealed class ProduceInputTests(SharedBroker broker)
     [Theory]
     [InlineData("utf-8", true, Lines)]
     [InlineData("utf-16", true, Lines)]
-    [InlineData("utf-16", false, Lines)]
     [InlineData("utf-16BE", true, Lines)]
     [InlineData("utf-32", true, Lines)]
     [InlineData("utf-8", false, "anna:first\rben:für\ranna:third\r")]
-    [InlineData("utf-8", true, "anna:first\r\n\r\n\uFEFFben:für\nanna:third\n \n\n")]
+    [InlineData("utf-8", true, "anna:first\r\n\r\nben:für\nanna:third\n \n\n")]
     public async Task Lines_are_read_as_text(string encoding, bool hasMark, string text)
     {
         var written = Encoding.GetEncoding(encoding);
         byte[] input = [.. hasMark ? written.Preamble : [], .. written.GetBytes(text)];
         Assert.Equal(Records, await StoredAsync("--key-separator :", input));
     }
+
+    [Theory]
+    [InlineData("", "a\nb\nK\u00F6ln\n", "is not UTF-8 in line 3", "a|b")]
+    [InlineData("-i csv", "value\na\nK\u00F6ln\n", "is not UTF-8 in line 3", "a")]
+    [InlineData("-i json", "{\"value\": 1}\n{\"value\": \"\u00C3", "is not UTF-8 in line 2", "1")]
+    [InlineData("", "a\0\n\0b\0\n\0", "UTF-16 without a byte order mark", "")]
+    [InlineData("", "\u00FF\u00FEa\0\n\0\0\u00D8\n\0", "is damaged in line 2", "a")]
+    [InlineData("", "a\n\u00EF\u00BB\u00BFb\n", "has a byte order mark in line 2", "a")]
+    [InlineData("-i csv", "value\na\n\"b\nc\n", "Line 3 of standard input: A cell has no closing quote", "a")]
+    [InlineData("-i csv", "value\n\"a\nb\"\n5\" disk\n", "Line 4 of standard input: A cell with a quote", "a\nb")]
+    public async Task What_cannot_be_read_ends_the_input_at_its_line(
+        string options,
+        string bytes,
+        string cause,
+        string before
+    )
+    {
+        var topic = await NewTopicAsync();
+        (await broker.TryAsync($"produce {topic} {options}", Encoding.Latin1.GetBytes(bytes))).FailedWith(cause);
+        Assert.Equal(before, string.Join('|', broker.Values(topic)));
+    }
+
+    [Theory]
+    [InlineData("20270107", 1_799_280_000_000)]
+    [InlineData("20270107000001", 1_799_280_001_000)]
+    [InlineData("1799280000001.0", 1_799_280_000_001)]
+    [InlineData("2027-01-07 01:00+01:00", 1_799_280_000_000)]
+    public async Task A_time_is_read_where_it_has_one_meaning(string time, long ms)
+    {
+        var topic = await NewTopicAsync(
+            "--config retention.ms=-1 --config message.timestamp.after.max.ms=9223372036854775807"
+        );
+        await broker.RunAsync($"produce {topic} -i csv", $"time,value\n{time},a\n");
+        await broker.RunAsync($"produce {topic} -i csv", $"offset,time,value\n0,{time},a\n");
+        await broker.RunAsync($"produce {topic} -i json", $$"""{"timestamp": "{{time}}", "value": "a"}""");
+        Assert.Equal([ms, ms, ms], broker.Read(topic).Select(record => record.Message.Timestamp.UnixTimestampMs));
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("2027")]
+    [InlineData("2027.01")]
+    [InlineData("46394")]
+    [InlineData("270107")]
+    [InlineData("13012027")]
+    [InlineData("202701071200")]
+    [InlineData("1.79928E+12")]
+    [InlineData("1799280000.5")]
+    [InlineData("1799280000000000")]
+    public void Any_other_number_is_no_time(string number) =>
+        Assert.Throws<FormatException>(() => Cli.Records.RecordFields.TimestampOf(number));
 
     [Fact]
     public async Task Blank_lines_are_records_unless_they_end_the_input() =>
@@ -44,6 +94,15 @@ public sealed class ProduceInputTests(SharedBroker broker)
     [InlineData("json", "// note\n[{\"value\": 1},][]{\"value\": 2, \"partition\": \"0\"}", "null=1|null=2")]
     [InlineData("csv", "value;key\r\n\"a;\"\"b\"\"\nc\";k\r\n\r\n;\"k\"\r\n", "k=a;\"b\"\nc|k=")]
     [InlineData("csv", "sep=,\nKey, Value, \nk, \"a, b\", \n", "k=a, b")]
+    [InlineData(
+        "csv",
+        "key,value\na,'+49 30'\nb,'-' is none\nc,n=1;'@home'\n",
+        "a='+49 30'|b='-' is none|c=n=1;'@home'"
+    )]
+    [InlineData("csv", "offset,key,value\n0,a,'=1\n", "a==1")]
+    [InlineData("csv", "key, value\r k,  a \r", " k= a ")]
+    [InlineData("csv", "value\na;b|c\nd;e|f\n", "null=a;b|c|null=d;e|f")]
+    [InlineData("csv", "key\tvalue\n\t a,b\n", "null= a,b")]
     [InlineData("csv --all-rows", "key,value\na,1\nTotal,1\n", "a=1|Total=1")]
     [InlineData("csv", "key,value\ntotal,1\na,Total\n", "total=1|a=Total")]
     [InlineData("csv", "offset,key,value\n0,Total,1\n", "Total=1")]
@@ -69,7 +128,7 @@ public sealed class ProduceInputTests(SharedBroker broker)
 
     [Theory]
     [InlineData("cleanup.policy=compact", "{\"value\": 2}", "without a key")]
-    [InlineData("retention.ms=1d", "{\"key\": 2, \"value\": 2, \"timestamp\": 99999999999999}", "timestamp")]
+    [InlineData("retention.ms=1d", "{\"key\": 2, \"value\": 2, \"timestamp\": 9999999999999}", "timestamp")]
     public async Task A_dry_run_refuses_what_the_real_run_refuses(string config, string record, string reason)
     {
         var topic = await NewTopicAsync($"--config {config}");
@@ -97,7 +156,18 @@ public sealed class ProduceInputTests(SharedBroker broker)
     public async Task What_consume_writes_is_read_again(string format)
     {
         var (original, copy) = (await NewTopicAsync(), await NewTopicAsync());
-        string?[] texts = [null, "", "=1+1", "'=1", "a;-b\r\n\"c\",\t@d", "\uFEFF\0\e\u202E😀", " "];
+        string?[] texts =
+        [
+            null,
+            "",
+            "=1+1",
+            "'=1",
+            "a;-b\r\n\"c\",\t@d",
+            "\uFEFF\0\e\u202E😀",
+            " ",
+            "\uFFFF",
+            "a\n\uFEFF",
+        ];
         foreach (var (i, text) in texts.Index())
         {
             var bytes = text is null ? null : Encoding.UTF8.GetBytes(text);

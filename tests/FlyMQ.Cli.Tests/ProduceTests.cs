@@ -59,7 +59,7 @@ public sealed class ProduceTests(SharedBroker broker)
         await File.WriteAllBytesAsync(path, [0xFF, 0x00, 0x0A, 0xC3]);
         (await broker.TryAsync($"produce files '{path}' no-such-file")).FailedWith("There is no file no-such-file");
         await broker.RunAsync($"produce files '{path}' --input files");
-        await broker.RunAsync($"produce files '{path}' -", "A");
+        await broker.RunAsync($"produce files '{path}' - --raw", "A");
         Assert.Equal(
             ["FF000AC3", "FF00", "C3", "41"],
             broker.Read("files").Select(record => Convert.ToHexString(record.Message.Value!))

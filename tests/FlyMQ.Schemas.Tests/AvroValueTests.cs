@@ -7,6 +7,7 @@ public sealed class AvroValueTests
     private const string Money = "{'type':'bytes','logicalType':'decimal','precision':5,'scale':2}";
     private const string Millis = "{'type':'long','logicalType':'timestamp-millis'}";
     private const string Uuid = "{'type':'string','logicalType':'uuid'}";
+    private const string Date = "{'type':'int','logicalType':'date'}";
     private const string Point = "{'type':'record','name':'P','fields':[{'name':'x','type':'int'}]}";
 
     [Theory]
@@ -37,6 +38,19 @@ public sealed class AvroValueTests
     [InlineData(Millis, "1000", "'1970-01-01T00:00:01Z'")]
     [InlineData("'long'", "'9007199254740993'", "9007199254740993")]
     [InlineData("'int'", "12.0", "12")]
+    [InlineData(Date, "20826", "'2027-01-08'")]
+    [InlineData(Date, "2147483647", "2147483647")]
+    [InlineData(Millis, "1799280000000", "'2027-01-07T00:00:00Z'")]
+    [InlineData("['null','float','double']", "1234567.89", "{'double':1234567.89}")]
+    [InlineData("['float','long']", "16777217", "{'long':16777217}")]
+    [InlineData("'float'", "0.10000000149011612", "0.1")]
+    [InlineData("'double'", "0.10000000000000001", "0.1")]
+    [InlineData("'float'", "-0.0e5", "-0")]
+    [InlineData(
+        "{'type':'record','name':'R','fields':[{'name':'f','type':'float','default':3.14159265358979}]}",
+        "{}",
+        "{'f':3.1415927}"
+    )]
     [InlineData(Uuid, "'0B0E8E0A-1111-4222-8333-44445555666f'", "'0B0E8E0A-1111-4222-8333-44445555666f'")]
     [InlineData("['null','string']", "{'string':'a'}", "'a'")]
     [InlineData($"['null',{Point}]", "{'P':{'x':1}}", "{'x':1}")]
@@ -67,6 +81,14 @@ public sealed class AvroValueTests
     [InlineData("['int','boolean']", "[]", "at /: no branch of the union takes an array")]
     [InlineData($"['null',{Uuid}]", "'x'", "at /: \"x\" is no uuid")]
     [InlineData("'float'", "1e39", "at /: 1e39 is no float")]
+    [InlineData("'float'", "1234567.89", "is no float, because it would be rounded to 1234567.9")]
+    [InlineData("'float'", "1e-60", "rounded to 0")]
+    [InlineData("'double'", "9007199254740993", "rounded to 9007199254740992")]
+    [InlineData(Date, "'20270108'", "is no date, such as \"1970-01-01\" or a number of days since 1970")]
+    [InlineData(Date, "1799280000", "is no date")]
+    [InlineData(Millis, "20270108120000", "a number of milliseconds since 1970")]
+    [InlineData(Millis, "1799280000", "is no timestamp-millis")]
+    [InlineData(Millis, "1799280000000000", "is no timestamp-millis")]
     [InlineData(Money, "0.001", "at /: 0.001 is no decimal of 5 digits, 2 of them after the point")]
     [InlineData(Money, "1000", "at /: 1000 is no decimal of 5 digits")]
     [InlineData(

@@ -83,7 +83,7 @@ internal sealed class RecordEncoder(AdminCall call)
                 encoded.Add(Encode(Encode(record, key), value));
             }
 
-            return new EncodedRecords(encoded);
+            return new EncodedRecords(encoded) { TakesOnlyObjects = value?.Codec.IsOfObjects == true };
         }
         catch (FormatException error)
         {

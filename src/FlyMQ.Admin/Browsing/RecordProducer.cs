@@ -2,12 +2,15 @@ using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
+using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Admin.Browsing;
 
 /// <summary>Produces the records of a request in JSON. All are packed into batches before the first is sent.</summary>
 internal sealed class RecordProducer(AdminCall call, TopicImage topic, IReadOnlyList<NewRecord> records)
 {
+    public static QueryParameter Hash { get; } = new("partitioner", Partitioner.About);
+
     public async Task<ProduceResult> ProduceAsync()
     {
         if (records.Count == 0)
@@ -38,15 +41,17 @@ internal sealed class RecordProducer(AdminCall call, TopicImage topic, IReadOnly
         using var packer = new BatchPacker<int>(limits);
         // All records without a key go to one partition, so that they are read in their order.
         var sticky = Partitioner.Any(limits);
+        var partitioner = call.Choice(Hash.Name, Partitioner.Names);
         foreach (var (index, record) in records.Index())
         {
             try
             {
                 Check(record);
+                CheckTime(record);
                 var key = RecordBytes.MemoryOf(RecordBytes.FromText(record.Key, record.KeyEncoding));
                 packer.Add(
                     index,
-                    record.Partition ?? Partitioner.Of(key, limits, sticky),
+                    record.Partition ?? Partitioner.Of(partitioner, key, limits, sticky),
                     record.Timestamp ?? limits.Timestamp,
                     key,
                     RecordBytes.MemoryOf(RecordBytes.FromText(record.Value, record.ValueEncoding)),
@@ -63,6 +68,20 @@ internal sealed class RecordProducer(AdminCall call, TopicImage topic, IReadOnly
         }
 
         return packer.Take();
+    }
+
+    // Retention deletes a record of 1970 at once. A record with an offset was read, and its time is a stored one.
+    private static void CheckTime(NewRecord record)
+    {
+        if (
+            record is { Offset: null, Timestamp: { } ms }
+            && (WrittenTime.LooksLikeSeconds(ms) || WrittenTime.OfDigits(ms) is not null)
+        )
+        {
+            throw new FormatException(
+                $"Its timestamp {ms} looks like seconds or a date. Write the milliseconds since 1970."
+            );
+        }
     }
 
     /// <exception cref="FormatException">The record cannot be produced.</exception>

@@ -23,7 +23,10 @@ internal static class RecordRoutes
         api.MapPost("/topics/{topic}/records", ProduceAsync)
             .Declare(
                 "Produces records",
-                new RouteInfo(RouteRight.Topic(AclOperation.Write), RecordEncoder.Parameters) { TakesLargeBody = true }
+                new RouteInfo(RouteRight.Topic(AclOperation.Write), [.. RecordEncoder.Parameters, RecordProducer.Hash])
+                {
+                    TakesLargeBody = true,
+                }
             );
         api.MapPost("/topics/{topic}/encode", EncodeAsync)
             .Declare(

@@ -66,8 +66,8 @@ internal static class UserCommands
         }
 
         var bytes = await InputBuffer.ReadShortAsync(terminal.Input, isOneLine: false, run.Cancellation);
-        var password = WrittenText.WithoutLineEnd(WrittenText.Decode(bytes));
-        return password.Length > 0 && !password.AsSpan().ContainsAny('\n', '\uFFFD')
+        var password = WrittenText.WithoutLineEnd(WrittenText.Read(bytes, "The password"));
+        return password.Length > 0 && !password.Contains('\n')
             ? password
             : throw new IOException(
                 "Standard input must be one line of text, the password: flymq-cli users set NAME < FILE"

@@ -27,7 +27,7 @@ internal sealed record Profile(string? Url, string? User, string? Password)
 
         try
         {
-            var text = WrittenText.Decode(File.ReadAllBytes(FilePath));
+            var text = WrittenText.Read(File.ReadAllBytes(FilePath), FilePath);
             using var file = JsonDocument.Parse(string.IsNullOrWhiteSpace(text) ? "{}" : text, Lenient);
             if (!file.RootElement.TryGetProperty(name ?? UsualName, out var profile))
             {

@@ -13,6 +13,8 @@ internal sealed class BatchOutbox : IOutbox
 
     private readonly AdminCalls _api;
     private readonly ApiPath _path;
+    private readonly string _partitioner;
+    private readonly PlacedKeys _keys;
     private readonly Stopwatch _sinceAnswer = Stopwatch.StartNew();
     private TopicLimits _topic;
     private BatchPacker<Place> _packer;
@@ -23,17 +25,27 @@ internal sealed class BatchOutbox : IOutbox
     /// <summary>The time of this request's records by the broker's clock; null before the first of them.</summary>
     private long? _timestamp;
 
-    private BatchOutbox(AdminCalls api, ApiPath path, TopicLimits topic) =>
-        (_api, _path, _topic, _packer, _sticky) = (api, path, topic, new(topic), Partitioner.Any(topic));
+    private BatchOutbox(AdminCalls api, ApiPath path, TopicLimits topic, string partitioner, PlacedKeys keys)
+    {
+        _api = api;
+        _path = path;
+        _topic = topic;
+        _packer = new(topic);
+        _sticky = Partitioner.Any(topic);
+        _partitioner = partitioner;
+        _keys = keys;
+    }
 
     public int MaxRecordBytes => _topic.MaxRecordBytes;
 
+    /// <param name="keys">Is told of the keys that the partitioner places.</param>
     /// <returns>Null if the broker is of a release without this route.</returns>
-    public static async Task<BatchOutbox?> OpenAsync(AdminCalls api, ApiPath path)
+    public static async Task<BatchOutbox?> OpenAsync(AdminCalls api, ApiPath path, string partitioner, PlacedKeys keys)
     {
         try
         {
-            return new BatchOutbox(api, path, (await api.SendAsync<ProducedBatches>(HttpMethod.Post, path)).Topic);
+            var opened = await api.SendAsync<ProducedBatches>(HttpMethod.Post, path);
+            return new BatchOutbox(api, path, opened.Topic, partitioner, keys);
         }
         catch (ApiException error) when (error.IsUnknownRoute)
         {
@@ -48,7 +60,12 @@ internal sealed class BatchOutbox : IOutbox
     {
         // Each request is later than the last, so that a reader who merges partitions by time sees the input's order.
         _timestamp ??= _topic.Timestamp + _sinceAnswer.ElapsedMilliseconds + 1;
-        var partition = record.Partition ?? Partitioner.Of(record.Key, _topic, _sticky);
+        var partition = record.Partition ?? Partitioner.Of(_partitioner, record.Key, _topic, _sticky);
+        if (record is { Partition: null, Key: { IsEmpty: false } key })
+        {
+            _keys.Add(key.Span, partition);
+        }
+
         _packer.Add(place, partition, record.Timestamp ?? _timestamp.Value, record.Key, record.Value, record.Headers);
     }
 

@@ -1,10 +1,14 @@
 using System.Text;
-using System.Text.Unicode;
+using CsvHelper;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;
 
 /// <summary><c>--input csv</c>: RFC 4180 with a header row. Commas, semicolons or tabs stand between the cells.</summary>
+/// <remarks>
+/// This class finds where a row ends, and CsvHelper reads it. On a stream CsvHelper waits for whole blocks, so the last row
+/// from a slow pipe would not be sent.
+/// </remarks>
 internal sealed class CsvFormat(int maxBytes) : IRecordFormat
 {
     /// <summary>What spreadsheets and people write before a row of sums.</summary>
@@ -14,10 +18,7 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
     private int _searched,
         _quotes;
     private List<string>? _columns;
-    private char _separator;
-
-    /// <summary>The header has a space after each separator. So the rows have one that is no part of their cells.</summary>
-    private bool _isSpaced;
+    private CsvReaderOptions _dialect = CsvReaderOptions.Default;
 
     /// <summary>A row that looks like a spreadsheet's total is a record too.</summary>
     public bool TakesAllRows { get; init; }
@@ -29,15 +30,15 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
         while (NextRow(input) is { } row)
         {
             // Some programs name the separator for Excel, in a line before the header.
-            if (row.AsSpan().Trim(" \t,;").IsEmpty || (_columns is null && row is ['s', 'e', 'p', '=', _]))
+            var text = row.Span;
+            if (text.Trim(" \t,;"u8).IsEmpty || (_columns is null && text.Length == 5 && text.StartsWith("sep="u8)))
             {
                 continue;
             }
 
             if (_columns is null)
             {
-                _separator = row.FirstOrDefault(c => c is ',' or ';' or '\t', ',');
-                _isSpaced = row.Contains($"{_separator} ", StringComparison.Ordinal);
+                _dialect = DialectOf(Encoding.UTF8.GetString(text));
                 _columns = ColumnsOf(Cells(row));
                 continue;
             }
@@ -48,8 +49,12 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
                 throw new InvalidDataException("It has a text in a column without a name.");
             }
 
-            // A row with an offset was written by consume.
-            if (!TakesAllRows && !_columns.Contains("offset") && SumLabelOf(cells, _columns) is { } label)
+            // A row with an offset was written by consume, which puts an apostrophe before what looks like a formula.
+            if (_columns.Contains("offset"))
+            {
+                cells = cells.ConvertAll(AuditExport.WithoutApostrophes);
+            }
+            else if (!TakesAllRows && SumLabelOf(cells, _columns) is { } label)
             {
                 throw new InvalidDataException(
                     $"It has \"{label}\", like a spreadsheet's row of sums, and was not sent. Delete the row, or if it is a record, add --all-rows."
@@ -61,7 +66,7 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
                     _columns.IndexOf(column) is >= 0 and var at && cells[at] != "" ? cells[at] : null
                 )
                 : throw new InvalidDataException(
-                    $"It has {cells.Count} cells, and the header has {_columns.Count}. A cell with \"{_separator}\" needs quotes."
+                    $"It has {cells.Count} cells, and the header has {_columns.Count}. A cell with \"{_dialect.Separator}\" needs quotes."
                 );
         }
 
@@ -94,8 +99,28 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
             );
     }
 
+    // The header alone decides. A guess from the rows could take a value's commas for separators.
+    private static CsvReaderOptions DialectOf(string header)
+    {
+        var separator = header.FirstOrDefault(character => character is ',' or ';' or '\t', ',');
+        return new CsvReaderOptions
+        {
+            Separator = separator,
+            HasHeader = false,
+            // If the header has a space after each separator, the rows have one that is no part of their cells.
+            TrimWhitespace = header.Contains($"{separator} ", StringComparison.Ordinal),
+            WhitespaceCharacters = " ",
+            OnMalformedRecord = static row =>
+                throw new InvalidDataException(
+                    row.Reason == CsvMalformedReason.UnterminatedQuote
+                        ? "A cell has no closing quote."
+                        : "A cell with a quote needs quotes around it, and that quote written twice."
+                ),
+        };
+    }
+
     // A line end after an odd number of quotes is within a cell.
-    private string? NextRow(InputBuffer input)
+    private ReadOnlyMemory<byte>? NextRow(InputBuffer input)
     {
         var unread = input.Unread.Span;
         var end = -1;
@@ -118,60 +143,23 @@ internal sealed class CsvFormat(int maxBytes) : IRecordFormat
             return null;
         }
 
-        var row = input.Take(_searched).Span;
-        (_line, _searched, _quotes) = (_line + row.Count((byte)'\n'), 0, 0);
-        return Utf8.IsValid(row)
-            ? Encoding.UTF8.GetString(
-                row.TrimEnd("\r\n"u8)[(_columns is null && row is [0xEF, 0xBB, 0xBF, ..] ? 3 : 0)..]
-            )
-            : throw new InvalidDataException(
-                "It is not UTF-8. Save the file as \"CSV UTF-8\", or convert it with iconv."
-            );
+        var row = input.Take(_searched);
+        (_line, _searched, _quotes) = (_line + row.Span.Count((byte)'\n'), 0, 0);
+        return row.TrimEnd("\r\n"u8);
     }
 
-    private List<string> Cells(ReadOnlySpan<char> row)
+    private List<string> Cells(ReadOnlyMemory<byte> row)
     {
-        List<string> cells = [];
-        while (true)
+        using var reader = CsvReader.Create(row, _dialect);
+        return reader.Read() ? [.. Enumerable.Range(0, reader.FieldCount).Select(CellAt)] : [];
+
+        string CellAt(int index)
         {
-            var length =
-                row is ['"', ..] ? QuotedLength(row)
-                : row.IndexOf(_separator) is >= 0 and var end ? end
-                : row.Length;
-            if (
-                (row is not ['"', ..] && row[..length].Contains('"'))
-                || (length < row.Length && row[length] != _separator)
-            )
-            {
-                throw new InvalidDataException(
-                    "A cell with a quote needs quotes around it, and that quote written twice."
-                );
-            }
-
-            var text = row is ['"', ..]
-                ? row[1..(length - 1)].ToString().Replace("\"\"", "\"", StringComparison.Ordinal)
-                : row[..length].ToString();
-            cells.Add(AuditExport.WithoutApostrophes(text));
-            if (length == row.Length)
-            {
-                return cells;
-            }
-
-            row = row[(length + 1)..];
-            row = _isSpaced && row is [' ', ..] ? row[1..] : row;
+            var written = reader.GetRawSpan(index);
+            // The reader would trim all spaces, and only the first is the layout's.
+            return _dialect.TrimWhitespace == true && !written.Contains((byte)'"')
+                ? Encoding.UTF8.GetString(index > 0 && written is [(byte)' ', ..] ? written[1..] : written)
+                : reader.GetString(index);
         }
-    }
-
-    private static int QuotedLength(ReadOnlySpan<char> row)
-    {
-        var length = 0;
-        while (length < row.Length && row[length] == '"')
-        {
-            length += row[(length + 1)..].IndexOf('"') is >= 0 and var next
-                ? next + 2
-                : throw new InvalidDataException("A cell has no closing quote.");
-        }
-
-        return length;
     }
 }

@@ -13,11 +13,14 @@ internal sealed class EncodingOutbox(AdminCalls api, ApiPath path, IOutbox inner
     private const int MaxJsonBytes = 8 << 20;
 
     private const string IndentedJson =
-        "Each line is a record, and this JSON has several. Join them, for example with jq -c, or send a file with --input files.";
+        "Each line is a record, and this JSON has several. Join them with jq -c . or send one value with --input files. jq -c '.[]' makes a line of each item of an array.";
 
     private readonly JsonRecords _records = new();
 
     public int MaxRecordBytes => Math.Min(inner.MaxRecordBytes, MaxJsonBytes);
+
+    /// <inheritdoc cref="EncodedRecords.TakesOnlyObjects"/>
+    public bool TakesOnlyObjects { get; private set; }
 
     /// <summary>Fails if the schemas cannot be used, before any input is read.</summary>
     public static async Task<EncodingOutbox> OpenAsync(AdminCalls api, ApiPath path, IOutbox inner)
@@ -25,7 +28,7 @@ internal sealed class EncodingOutbox(AdminCalls api, ApiPath path, IOutbox inner
         try
         {
             var outbox = new EncodingOutbox(api, path, inner);
-            await outbox.EncodeAsync([]);
+            outbox.TakesOnlyObjects = (await outbox.EncodeAsync([])).TakesOnlyObjects;
             return outbox;
         }
         catch (ApiException error) when (error.IsUnknownRoute)

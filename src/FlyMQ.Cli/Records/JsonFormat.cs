@@ -21,6 +21,9 @@ internal sealed class JsonFormat(int maxBytes) : IRecordFormat
     /// <summary>The bytes of the present object that only its escapes take.</summary>
     private int _escaping;
 
+    /// <summary>Each object is a value that a schema encodes, and not a whole record.</summary>
+    public bool HasValues { get; init; }
+
     public long Line { get; private set; }
 
     public InputRecord? Read(InputBuffer input)
@@ -48,7 +51,7 @@ internal sealed class JsonFormat(int maxBytes) : IRecordFormat
 
         var json = input.Take(_searched);
         (_line, _searched, _escaping) = (_line + json.Span.Count((byte)'\n'), 0, 0);
-        return JsonRecord.Parse(json);
+        return HasValues ? new InputRecord(Key: null, json, []) : JsonRecord.Parse(json);
     }
 
     /// <returns>False if the buffer ends before an object begins.</returns>
@@ -67,15 +70,7 @@ internal sealed class JsonFormat(int maxBytes) : IRecordFormat
                 case (byte)'[' or (byte)']' when _isInArray == (first == ']'):
                     _isInArray = !_isInArray;
                     break;
-                case 0xEF when unread.StartsWith(Encoding.UTF8.Preamble):
-                    length = Encoding.UTF8.Preamble.Length;
-                    break;
-                case 0xEF
-                or (byte)'/'
-                    when !input.HasEnded
-                        && unread.Length < 4096
-                        && !unread.ContainsAny("\r\n"u8)
-                        && (first == '/' || unread.Length < 3):
+                case (byte)'/' when !input.HasEnded && unread.Length < 4096 && !unread.ContainsAny("\r\n"u8):
                     return false;
                 case (byte)'/' when unread.StartsWith("//"u8):
                     length = unread.IndexOfAny("\r\n"u8) is >= 0 and var end ? end : unread.Length;
@@ -83,7 +78,9 @@ internal sealed class JsonFormat(int maxBytes) : IRecordFormat
                 default:
                     var found = Encoding.UTF8.GetString(unread[..Math.Min(unread.Length, 20)]).Split('\r', '\n')[0];
                     throw new InvalidDataException(
-                        $"A record begins with {{, and this is {found}. {JsonRecord.Example}"
+                        HasValues
+                            ? $"A value of this schema begins with {{, and this is {found}."
+                            : $"A record begins with {{, and this is {found}. {JsonRecord.Example}"
                     );
             }
 

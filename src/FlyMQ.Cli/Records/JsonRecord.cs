@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Text.Unicode;
 using FlyMQ.Cli.Output;
 using FlyMQ.Client.Admin;
 using FlyMQ.Records;
@@ -19,11 +18,6 @@ internal static class JsonRecord
     /// <exception cref="InvalidDataException">The object is no record. Nothing in it is dropped silently.</exception>
     public static InputRecord Parse(ReadOnlyMemory<byte> json)
     {
-        if (!Utf8.IsValid(json.Span))
-        {
-            throw new InvalidDataException("It is not UTF-8. Save the file as UTF-8, or convert it with iconv.");
-        }
-
         try
         {
             using var document = JsonDocument.Parse(json, Strict);
@@ -98,7 +92,11 @@ internal static class JsonRecord
             BytesOf(value, Text("value_encoding")),
             HeadersOf(Field("headers")),
             RecordFields.PartitionOf(Text("partition")),
-            RecordFields.TimestampOf(Text("timestamp"), wasConsumed: Text("offset") is not null)
+            // consume writes an offset, and the stored milliseconds, whatever they look like.
+            Text("offset") is not null
+            && Field("timestamp") is { ValueKind: JsonValueKind.Number } stored
+                ? stored.GetInt64()
+                : RecordFields.TimestampOf(Text("timestamp"))
         );
 
         JsonElement Field(string name) => root.TryGetProperty(name, out var found) ? found : default;

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using FlyMQ.Cli.Output;
 using FlyMQ.Client.Admin;
 
@@ -20,8 +19,7 @@ internal sealed class LineFormat(int maxBytes, string? separator, Action<string>
     /// <summary>The unread bytes that are known not to be the blank end of the input.</summary>
     private int _beforeText;
 
-    private bool _hasText,
-        _hasWarned;
+    private bool _hasText;
 
     /// <summary>Only line feeds are taken out.</summary>
     public bool IsRaw { get; init; }
@@ -95,7 +93,7 @@ internal sealed class LineFormat(int maxBytes, string? separator, Action<string>
     {
         var unread = input.Unread.Span;
         var found = unread[_searched..].IndexOf(_lineEnd);
-        if (found < 0 && input.HasEnded && _lines == 0 && !IsRaw && unread.Contains((byte)'\r') && Utf8.IsValid(unread))
+        if (found < 0 && input.HasEnded && _lines == 0 && !IsRaw && unread.Contains((byte)'\r'))
         {
             // A text without any line feed has the line ends of the old Mac.
             (_lineEnd, _searched, found) = ((byte)'\r', 0, unread.IndexOf((byte)'\r'));
@@ -119,16 +117,9 @@ internal sealed class LineFormat(int maxBytes, string? separator, Action<string>
         return IsRaw ? line : Cleaned(line, isWhole: found >= 0);
     }
 
-    // Files that were joined have a byte order mark each.
-    private ReadOnlyMemory<byte>? Cleaned(ReadOnlyMemory<byte> line, bool isWhole)
+    private static ReadOnlyMemory<byte>? Cleaned(ReadOnlyMemory<byte> line, bool isWhole)
     {
-        line = (line.Span is [0xEF, 0xBB, 0xBF, ..] ? line[3..] : line).TrimEnd((byte)'\r');
-        if (!_hasWarned && !Utf8.IsValid(line.Span))
-        {
-            _hasWarned = true;
-            tell($"Line {Line} is not UTF-8. Its bytes are sent as they are; iconv converts other encodings.");
-        }
-
+        line = line.TrimEnd((byte)'\r');
         return line.IsEmpty && !isWhole ? (ReadOnlyMemory<byte>?)null : line;
     }
 }

@@ -3,6 +3,7 @@ using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
+using FlyMQ.Client.Admin;
 using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Records;
@@ -11,6 +12,9 @@ namespace FlyMQ.Cli.Records;
 internal static class ProduceCommand
 {
     private const string StandardInput = "-";
+
+    /// <summary>More than a pipe holds, so that a record from a slow pipe waits for no other.</summary>
+    private const int TextBufferBytes = 256 << 10;
 
     private static readonly Argument<string[]> Files = new("file")
     {
@@ -31,9 +35,8 @@ internal static class ProduceCommand
         var (options, files) = (new ProduceOptions(run), FilesOf(run));
         var (topic, isDryRun) = (run.Get(Names.Topic), run.Get(Inputs.DryRun));
         var encoding = EncodingOptions.AddTo(TopicCommands.PathOf(run, "encode"), run);
-        using var plain = (IOutbox?)
-            await BatchOutbox.OpenAsync(run.Api, TopicCommands.PathOf(run, "batches").With("dry_run", isDryRun))
-            ?? new JsonOutbox(run.Api, TopicCommands.PathOf(run, "records").With("dry_run", isDryRun));
+        var keys = new PlacedKeys();
+        using var plain = await OpenOutboxAsync(run, options.PartitionerName, keys);
         using var encoder = encoding is null ? null : await EncodingOutbox.OpenAsync(run.Api, encoding, plain);
         var outbox = encoder ?? plain;
         // A broker without the route for batches is older than the registry.
@@ -54,11 +57,13 @@ internal static class ProduceCommand
             {
                 await using var opened = file == StandardInput ? null : File.OpenRead(file);
                 var (input, name) = (opened ?? run.Terminal.Input, opened is null ? "standard input" : file);
-                await sender.AddAsync(
-                    options.IsText ? await TextInput.AsUtf8Async(input, run.Cancellation) : input,
-                    name,
-                    options.NewFormat(outbox.MaxRecordBytes, note => Tell($"flymq-cli: {name}: {note}"))
+                await using var text = options.IsText ? new TextStream(input, TextBufferBytes) : null;
+                var format = options.NewFormat(
+                    outbox.MaxRecordBytes,
+                    encodesObjects: encoder?.TakesOnlyObjects == true,
+                    note => Tell($"flymq-cli: {name}: {note}")
                 );
+                await sender.AddAsync(text ?? input, name, format);
             }
 
             await sender.FlushAsync();
@@ -67,6 +72,11 @@ internal static class ProduceCommand
         {
             Tell(Summary());
             throw;
+        }
+
+        if (await keys.WarningAsync(run) is { } warning)
+        {
+            Tell($"flymq-cli: {warning}");
         }
 
         progress.Clear();
@@ -97,6 +107,19 @@ internal static class ProduceCommand
 
         string Summary() =>
             $"{(isDryRun ? "Would write" : "Wrote")} {Words.Count(sender.Written, "record")} to {topic}.";
+    }
+
+    private static async Task<IOutbox> OpenOutboxAsync(Invocation run, string partitioner, PlacedKeys keys)
+    {
+        var path = TopicCommands.PathOf(run, "batches").With("dry_run", run.Get(Inputs.DryRun));
+        if (await BatchOutbox.OpenAsync(run.Api, path, partitioner, keys) is { } outbox)
+        {
+            return outbox;
+        }
+
+        return partitioner == Partitioner.Java
+            ? new JsonOutbox(run.Api, TopicCommands.PathOf(run, "records").With("dry_run", run.Get(Inputs.DryRun)))
+            : throw new IOException("The broker is of a release with only one partitioner. Upgrade it.");
     }
 
     private static string[] FilesOf(Invocation run)

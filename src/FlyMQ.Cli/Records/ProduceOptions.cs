@@ -25,7 +25,7 @@ internal sealed class ProduceOptions
         .Or("-i");
     private static readonly Option<bool> Raw = Inputs.Flag(
         "--raw",
-        "Keeps the bytes of lines as they are: CR, byte order marks, UTF-16 and blank lines."
+        "Keeps the bytes of lines as they are: CR, byte order marks, blank lines, and all that is not UTF-8."
     );
     private static readonly Option<bool> AllRows = Inputs.Flag(
         "--all-rows",
@@ -53,6 +53,7 @@ internal sealed class ProduceOptions
     private static readonly Option<long?> Partition = Inputs
         .Number("--partition", "The partition of all records. Else the key decides.", 0)
         .Or("-p");
+    private static readonly Option<string> Hash = Inputs.Choice("--partitioner", Partitioner.About, Partitioner.Names);
     private static readonly Option<bool> Repartition = Inputs.Flag(
         "--repartition",
         "Ignores the partitions in JSON or CSV, and lets the keys decide."
@@ -76,6 +77,7 @@ internal sealed class ProduceOptions
         (_keyEncoding, _valueEncoding) = (EncodingOf(KeyAs), EncodingOf(ValueAs));
         (_partition, _repartitions) = ((int?)run.Get(Partition), run.Get(Repartition));
         _takesAllRows = run.Get(AllRows);
+        PartitionerName = run.Get(Hash)!;
         var (key, hasRecords) = (run.Get(Key), _format is Json or Csv);
         (bool IsWrong, string Message)[] rules =
         [
@@ -95,6 +97,10 @@ internal sealed class ProduceOptions
                 "--repartition needs --input json or csv. Other records go by their keys anyway."
             ),
             (_repartitions && _partition is not null, "--repartition does not go with --partition."),
+            (
+                PartitionerName != Partitioner.Java && _partition is not null,
+                "--partitioner does not go with --partition."
+            ),
         ];
         foreach (var (_, message) in rules.Where(rule => rule.IsWrong))
         {
@@ -121,19 +127,27 @@ internal sealed class ProduceOptions
     }
 
     public static Option[] All { get; } =
-    [Input, Raw, AllRows, Key, Separator, KeyAs, ValueAs, Headers, Partition, Repartition];
+    [Input, Raw, AllRows, Key, Separator, KeyAs, ValueAs, Headers, Partition, Hash, Repartition];
 
     /// <summary>Whether the input may be in another encoding than UTF-8.</summary>
     public bool IsText => !_isRaw && _format != Files;
 
+    /// <summary>One of <see cref="Partitioner.Names"/>.</summary>
+    public string PartitionerName { get; }
+
     public bool HasWholeFiles => _format == Files;
 
     /// <summary>The reader of one input.</summary>
-    /// <inheritdoc cref="LineFormat"/>
-    public IRecordFormat NewFormat(int maxBytes, Action<string> tell) =>
+    /// <param name="encodesObjects">A schema encodes the values, and takes only objects. So a line end ends no value.</param>
+    /// <param name="tell">Gets a sentence about what the user may not expect.</param>
+    public IRecordFormat NewFormat(int maxBytes, bool encodesObjects, Action<string> tell) =>
         _format switch
         {
             Json => new JsonFormat(maxBytes),
+            Lines when encodesObjects && !_isRaw && (_separator ?? _valueEncoding) is null => new JsonFormat(maxBytes)
+            {
+                HasValues = true,
+            },
             Csv => new CsvFormat(maxBytes) { TakesAllRows = _takesAllRows },
             Files => new FileFormat(maxBytes),
             _ => new LineFormat(maxBytes, _separator, tell)

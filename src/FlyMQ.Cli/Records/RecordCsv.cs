@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text;
 using FlyMQ.Cli.Output;
 using FlyMQ.Client.Admin;
+using FlyMQ.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;
@@ -50,7 +52,7 @@ internal static class RecordCsv
                     ? JsonRecord.HeadersOf(System.Text.Json.JsonElement.Parse(headers))
                     : [],
                 RecordFields.PartitionOf(cellOf("partition")),
-                RecordFields.TimestampOf(cellOf("time"), wasConsumed: cellOf("offset") is not null)
+                cellOf("offset") is null ? RecordFields.TimestampOf(cellOf("time")) : ConsumedTimeOf(cellOf("time"))
             );
         }
         catch (Exception error) when (error is System.Text.Json.JsonException or InvalidOperationException)
@@ -59,9 +61,18 @@ internal static class RecordCsv
         }
     }
 
+    // consume writes a bare number only for a timestamp that is no time in the years 1970 to 9999.
+    private static long? ConsumedTimeOf(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var ms)
+        && (ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            ? ms
+            : RecordFields.TimestampOf(text);
+
     // A reader takes away the apostrophe before a formula. A text that has one there of its own would lose it.
     private static (string? Text, string? Encoding) CellOf(string? text, string? encoding) =>
-        text is not null && encoding is null && AuditExport.WithoutApostrophes(text) != text
+        text is not null
+        && encoding is null
+        && (AuditExport.WithoutApostrophes(text) != text || TextStream.Refuses(text))
             ? (Convert.ToBase64String(Encoding.UTF8.GetBytes(text)), RecordBytes.Base64)
             : (text, encoding);
 }

@@ -1,7 +1,7 @@
-using System.Text;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Terminals;
+using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Records;
 
@@ -60,14 +60,17 @@ internal sealed class RecordSender(
                 }
             }
         }
-        catch (Exception error) when (error is InvalidDataException or FormatException or DecoderFallbackException)
+        catch (NoTextException error)
+        {
+            await FlushAsync();
+            throw new InvalidDataException($"{name} {error.Fault} --raw and --input files send any bytes.", error);
+        }
+        catch (Exception error) when (error is InvalidDataException or FormatException)
         {
             await FlushAsync();
             var place = new Place(name, format.Line);
             throw new InvalidDataException(
-                error is DecoderFallbackException
-                    ? $"{name} begins like UTF-16 or UTF-32, and does not go on so. --raw sends lines as their bytes are."
-                    : $"{(isAdding ? $"Stopped at {place}" : place.Subject)}: {error.Message}",
+                $"{(isAdding ? $"Stopped at {place}" : place.Subject)}: {error.Message}",
                 error
             );
         }

@@ -60,8 +60,9 @@ internal static class ImportCommand
         var password = run.Terminal.IsInputTerminal
             ? await run.Terminal.ReadSecretAsync($"Password of {user} at {url.Authority}:", run.Cancellation)
             : WrittenText.WithoutLineEnd(
-                WrittenText.Decode(
-                    await InputBuffer.ReadShortAsync(run.Terminal.Input, isOneLine: false, run.Cancellation)
+                WrittenText.Read(
+                    await InputBuffer.ReadShortAsync(run.Terminal.Input, isOneLine: false, run.Cancellation),
+                    "The password"
                 )
             );
         return $"{user}:{password}";

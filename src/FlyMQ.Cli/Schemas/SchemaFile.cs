@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
-using System.Text.Unicode;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
 using FlyMQ.Client.Admin;
@@ -77,14 +75,8 @@ internal static class SchemaFile
             }
         }
 
-        // A guess at another encoding could change a default, and the registry would keep that for good.
-        var bytes = WrittenText.AsUtf8(buffer.Unread.Span);
-        Utf8.ToUtf16(bytes, new char[bytes.Length], out var valid, out _, replaceInvalidSequences: false);
-        return valid == bytes.Length
-            ? Encoding.UTF8.GetString(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n')
-            : throw new IOException(
-                $"{name} is not UTF-8 in line {bytes.AsSpan(0, valid).Count((byte)'\n') + 1}. Save it as UTF-8."
-            );
+        var text = WrittenText.Read(buffer.Unread.Span, name);
+        return text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
     }
 
     private static SchemaReference ReferenceOf(string text)

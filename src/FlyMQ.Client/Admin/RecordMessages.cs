@@ -82,7 +82,7 @@ public sealed record RecordPage(
 }
 
 /// <summary>A record to produce. The JSON of a <see cref="RecordInfo"/> is accepted as it is.</summary>
-/// <param name="Partition">Null to choose as the Java client does: by the key's murmur2 hash.</param>
+/// <param name="Partition">Null to choose by the key's hash.</param>
 /// <param name="Timestamp">Null for now.</param>
 /// <param name="Offset">Ignored, as is <paramref name="ValueBytes"/>.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
@@ -108,6 +108,10 @@ internal sealed record EncodedRecords(IReadOnlyList<NewRecord> Records)
     /// <summary>The reason why the next record does not fit its schema.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Error { get; init; }
+
+    /// <summary>The values' schema takes nothing but objects. So an array of them is several values.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesOnlyObjects { get; init; }
 }
 
 /// <param name="Failed">The records that have an error. If all have one, the answer is an error instead.</param>

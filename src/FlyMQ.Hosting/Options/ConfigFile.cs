@@ -8,12 +8,25 @@ namespace FlyMQ.Hosting.Options;
 /// <summary>A configuration file as text: comments and trailing commas are allowed.</summary>
 internal sealed class ConfigFile(string path, byte[] content)
 {
-    private readonly byte[] _utf8 = WrittenText.AsUtf8(content);
+    private byte[] _utf8 = [];
 
     public string Path => path;
 
     /// <summary>Adds every key's value to <paramref name="settings"/>, and what cannot be one to <paramref name="problems"/>.</summary>
-    public void Read(List<OptionSetting> settings, List<ConfigProblem> problems) => new Reading(this, settings, problems).Run();
+    public void Read(List<OptionSetting> settings, List<ConfigProblem> problems)
+    {
+        try
+        {
+            _utf8 = WrittenText.AsUtf8(content);
+        }
+        catch (NoTextException error)
+        {
+            problems.Add(new ConfigProblem(path, null, "file", error.Fault));
+            return;
+        }
+
+        new Reading(this, settings, problems).Run();
+    }
 
     private string At(long offset)
     {
@@ -50,7 +63,7 @@ internal sealed class ConfigFile(string path, byte[] content)
             }
             catch (InvalidOperationException)
             {
-                // Bytes that are no UTF-8, or half of a surrogate pair as an escape: only taking the text shows it.
+                // Half of a surrogate pair as an escape: only taking the text shows it.
                 problems.Add(new ConfigProblem(file.Path, null, file.At(reader.TokenStartIndex), "not Unicode text; accepted: UTF-8"));
             }
             catch (JsonException error)

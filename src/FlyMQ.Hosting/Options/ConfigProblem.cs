@@ -20,9 +20,10 @@ internal sealed record ConfigProblem(string Key, string? Value, string Source, s
     public static ConfigProblem Unknown(string name, string? value, string source)
     {
         var nearest = OptionKeys.Nearest(name);
+        var unit = OtherFormats.CounterpartOf(name) is null ? "" : OtherFormats.UnitOf(nearest);
         // The name of a secret may be misspelt, or be Kafka's.
         var isSecret = nearest.Secret || SecretWords.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
-        return new(name, value is { Length: > 0 } && isSecret ? OptionEntry.Masked : value, source, $"unknown key; the nearest known key is {nearest.Name} (accepted: {nearest.Accepted})");
+        return new(name, value is { Length: > 0 } && isSecret ? OptionEntry.Masked : value, source, $"unknown key; the nearest known key is {nearest.Name}{unit} (accepted: {nearest.Accepted})");
     }
 
     private static string UnitsOf(OptionKey key, string value) =>

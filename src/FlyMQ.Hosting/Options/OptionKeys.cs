@@ -30,7 +30,7 @@ internal static class OptionKeys
 
     /// <summary>The key somebody probably meant: the one with that Kafka name, else the one with the fewest letters changed.</summary>
     public static OptionKey Nearest(string unknown) =>
-        All.FirstOrDefault(k => k.KafkaName == unknown)
+        OtherFormats.CounterpartOf(unknown)
         ?? All.MinBy(k => EditDistance.Between(unknown, k.Name) - (k.Name.EndsWith($".{unknown}", StringComparison.Ordinal) ? k.Name.Length : 0))!;
 
     public static string NearestSection(string unknown) =>

@@ -40,8 +40,17 @@ internal static partial class OtherFormats
             name,
             null,
             $"{path}:{line.Index + 1}",
-            KeyOf(name) is { } key ? $"FlyMQ's key is {key.Name}" : "FlyMQ has no such key"
+            KeyOf(name) is { } key ? $"FlyMQ's key is {key.Name}{UnitOf(key)}" : "FlyMQ has no such key"
         );
+
+    /// <summary>The key for a name of Kafka's, which may stand within one of our sections. Null if there is none.</summary>
+    public static OptionKey? CounterpartOf(string name) =>
+        KeyOf(name)
+        ?? (name.Split('.', 2) is [var section, var rest] && OptionKeys.IsSection(section) ? KeyOf(rest) : null);
+
+    /// <summary>Follows a key's name. Kafka's key may count hours where ours counts milliseconds.</summary>
+    public static string UnitOf(OptionKey key) =>
+        OptionUnit.Of(key) is { } unit ? $", in {unit.Name} or with a unit: {unit.Written}" : "";
 
     private static OptionKey? KeyOf(string name) =>
         name switch

@@ -72,6 +72,9 @@ internal sealed partial class WrittenValues(
         var problem =
             meant is null ? "begins with ~, and HOME is not set"
             : meant is ['~' or '$', ..] ? $"begins with {meant[0]}, which only a shell expands"
+            // Kafka's log.dirs is a list.
+            : setting.Key == BrokerKeys.DataDir && meant.Contains(',')
+                ? "is a list, and a broker has one data folder. A folder with a comma in its name has to exist"
             : null;
         if (problem is null && meant == setting.Text)
         {
@@ -81,7 +84,10 @@ internal sealed partial class WrittenValues(
         // An earlier start may have put data there.
         if (surroundings.Exists(setting.Text))
         {
-            Warn(setting, "has a ~, $, quote, blank or line end. That path exists, so it is used as it is written.");
+            Warn(
+                setting,
+                "has a ~, $, comma, quote, blank or line end. That path exists, so it is used as it is written."
+            );
             return setting;
         }
 

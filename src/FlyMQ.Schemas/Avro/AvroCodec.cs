@@ -10,6 +10,11 @@ internal sealed class AvroCodec(AvroType root) : ValueCodec
 
     public override bool IsOfStrings => root.Kind is AvroKind.String or AvroKind.Enum;
 
+    public override bool IsOfObjects =>
+        root.Kind == AvroKind.Union
+            ? root.Branches.Values.All(branch => branch.Kind is AvroKind.Record or AvroKind.Map)
+            : root.Kind is AvroKind.Record or AvroKind.Map;
+
     public override ReadOnlySpan<byte> Decode(EncodedValue value, ValueWork work)
     {
         Read(value.Payload, work, isMuted: false);

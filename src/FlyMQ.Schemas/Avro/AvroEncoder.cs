@@ -41,17 +41,19 @@ internal sealed class AvroEncoder(ValueWriter writer, ValueWork work, bool isDef
             default:
                 if (!TryWriteScalar(type, value))
                 {
-                    throw work.Refusal($"{JsonInput.Describe(value)} is no {Wanted(type)}");
+                    throw work.Refusal($"{JsonInput.Describe(value)} is no {Wanted(type, value)}");
                 }
 
                 break;
         }
     }
 
-    private static string Wanted(AvroType type) =>
+    private static string Wanted(AvroType type, JsonElement value) =>
         type.Logical?.ToString()
         ?? type.Kind switch
         {
+            AvroKind.Float => $"float{JsonInput.RoundingOf<float>(value)}",
+            AvroKind.Double => $"double{JsonInput.RoundingOf<double>(value)}",
             AvroKind.Bytes => "string in base64",
             AvroKind.Fixed => $"string of {type.Size} bytes in base64",
             AvroKind.Enum => $"symbol of the {type}",
@@ -177,15 +179,13 @@ internal sealed class AvroEncoder(ValueWriter writer, ValueWork work, bool isDef
                 return true;
             case AvroKind.Int
             or AvroKind.Long
-                when (JsonInput.IntegerOf<long>(value) ?? (type.Logical as AvroTime)?.Parse(JsonInput.TextOf(value)))
-                    is { } number
-                    && (type.Kind == AvroKind.Long || number == (int)number):
+                when IntegerOf(type, value) is { } number && (type.Kind == AvroKind.Long || number == (int)number):
                 writer.ZigZag(number);
                 return true;
-            case AvroKind.Float when JsonInput.RealOf<float>(value) is { } real:
+            case AvroKind.Float when JsonInput.RealOf<float>(value, mayRound: isDefault) is { } real:
                 writer.Fixed(BitConverter.SingleToUInt32Bits(real), sizeof(float));
                 return true;
-            case AvroKind.Double when JsonInput.RealOf<double>(value) is { } real:
+            case AvroKind.Double when JsonInput.RealOf<double>(value, mayRound: isDefault) is { } real:
                 writer.Fixed(BitConverter.DoubleToUInt64Bits(real), sizeof(double));
                 return true;
             case AvroKind.String
@@ -208,6 +208,14 @@ internal sealed class AvroEncoder(ValueWriter writer, ValueWork work, bool isDef
                 return false;
         }
     }
+
+    private long? IntegerOf(AvroType type, JsonElement value) =>
+        (JsonInput.IntegerOf<long>(value), type.Logical as AvroTime) switch
+        {
+            ({ } number, { } time) when !isDefault && time.LooksLikeOtherTime(number) => null,
+            (null, { } time) => time.Parse(JsonInput.TextOf(value)),
+            var (number, _) => number,
+        };
 
     private byte[]? BytesOf(AvroType type, JsonElement value) =>
         isDefault ? (JsonInput.TextOf(value) is { } text ? Encoding.Latin1.GetBytes(text) : null)

@@ -46,6 +46,14 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
 
     private const string Midnight = "T00:00:00";
 
+    private const long SecondsTo2100 = 4_102_444_800;
+
+    private static readonly string[] CompactDates = ["yyyyMMdd", "yyyyMMddHHmmss"];
+
+    private static readonly long[] NanosOfUnits = [Instants.NanosOfSecond, 1_000_000, 1000, 1];
+
+    private string Unit => IsDate ? "days" : $"{Name[(Name.LastIndexOf('-') + 1)..^1]}seconds";
+
     private bool IsDate => NanosOfUnit == NanosOfDay;
 
     private bool IsLocal => IsDate || Name.StartsWith("local", StringComparison.Ordinal);
@@ -63,7 +71,34 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
             ? (long)units
             : null;
 
-    public override string ToString() => $"{Name}, such as \"{Print(0)}\" or a number";
+    /// <summary>
+    /// Whether a number is more likely a date like 20270108, or a time of 2001 to 2099 in another unit. In this unit it
+    /// would be in 1970, or in a far future.
+    /// </summary>
+    public bool LooksLikeOtherTime(long number)
+    {
+        var digits = number.ToString(CultureInfo.InvariantCulture);
+        if (
+            DateTime.TryParseExact(
+                digits,
+                CompactDates,
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.None,
+                out var date
+            ) && date.Year is >= 1900 and < 2100
+        )
+        {
+            return true;
+        }
+
+        // The largest int often stands for "never".
+        return number != int.MaxValue
+            && Array.Exists(NanosOfUnits, unit =>
+                unit != NanosOfUnit && number / (Instants.NanosOfSecond / unit) is >= 1_000_000_000 and < SecondsTo2100
+            );
+    }
+
+    public override string ToString() => $"{Name}, such as \"{Print(0)}\" or a number of {Unit} since 1970";
 }
 
 /// <summary>A whole number in two's complement, the highest byte first, of which the last digits are a fraction.</summary>

@@ -37,6 +37,8 @@ internal sealed class JsonCodec : ValueCodec
 
     public override bool IsOfStrings => _root.Own?.Types == JsonTypes.String;
 
+    public override bool IsOfObjects => _root.Own?.Types == JsonTypes.Object;
+
     public override ReadOnlySpan<byte> Decode(EncodedValue value, ValueWork work)
     {
         work.Begin(value.Payload.Length);

@@ -16,6 +16,8 @@ internal sealed class ProtoCodec : ValueCodec
         _indexes = new(_file, _shapes);
     }
 
+    public override bool IsOfObjects => true;
+
     public override ReadOnlySpan<byte> Decode(EncodedValue value, ValueWork work)
     {
         Read(value, work, isMuted: false);

@@ -277,6 +277,8 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
         {
             ProtoKind.Enum => $"value of the enum {Quote(field.Enum!.Name)}",
             ProtoKind.Bytes => "string in base64",
+            ProtoKind.Float => $"float{JsonInput.RoundingOf<float>(value)}",
+            ProtoKind.Double => $"double{JsonInput.RoundingOf<double>(value)}",
             var kind => $"{kind}".ToLowerInvariant(),
         };
         return work.Refusal($"{JsonInput.Describe(value)} is no {wanted}");

@@ -12,6 +12,9 @@ internal static class JsonInput
 {
     private const int MaxQuotedChars = 40;
 
+    /// <summary>The most significant digits that the exact value of a double has.</summary>
+    private const int MaxExactDigits = 767;
+
     private static readonly JsonReaderOptions Scanning = new() { MaxDepth = SchemaLimits.MaxDepth + 1 };
 
     private static readonly JsonDocumentOptions Parsing = new()
@@ -84,14 +87,22 @@ internal static class JsonInput
             ? number
             : null;
 
-    /// <returns>Null unless it is a number within the type's range, or "NaN", "Infinity" or "-Infinity".</returns>
-    public static T? RealOf<T>(JsonElement value)
+    /// <param name="mayRound">Takes a number whose digits the type cannot hold.</param>
+    /// <returns>Null unless it is a number that the type holds, or "NaN", "Infinity" or "-Infinity".</returns>
+    public static T? RealOf<T>(JsonElement value, bool mayRound = false)
         where T : struct, IFloatingPointIeee754<T> =>
         DigitsOf(value) is { } digits
         && T.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        && (T.IsFinite(number) || digits is "NaN" or "Infinity" or "-Infinity")
+        && (T.IsFinite(number) ? mayRound || HasDigits(number, digits) : digits is "NaN" or "Infinity" or "-Infinity")
             ? number
             : null;
+
+    /// <summary>The end of a refusal: what the type would make of a number. Empty for any other value.</summary>
+    public static string RoundingOf<T>(JsonElement value)
+        where T : struct, IFloatingPointIeee754<T> =>
+        RealOf<T>(value, mayRound: true) is { } number
+            ? $", because it would be rounded to {number.ToString("R", CultureInfo.InvariantCulture)}"
+            : "";
 
     /// <returns>Null unless it is a string in base64, in either alphabet.</returns>
     public static byte[]? BytesOf(JsonElement value) =>
@@ -106,6 +117,21 @@ internal static class JsonInput
     /// <summary>The text of a number or of a string; null for anything else.</summary>
     public static string? DigitsOf(JsonElement value) =>
         value.ValueKind == JsonValueKind.Number ? value.GetRawText() : TextOf(value);
+
+    // Programs write the shortest digits of a number, or a fixed count of its exact ones, as in 0.10000000000000001.
+    private static bool HasDigits<T>(T number, string text)
+        where T : struct, IFloatingPointIeee754<T>
+    {
+        var digits = SignificantOf(text);
+        return digits == SignificantOf(number.ToString("R", CultureInfo.InvariantCulture))
+            || (
+                digits.Length <= MaxExactDigits
+                && digits == SignificantOf(number.ToString($"E{digits.Length - 1}", CultureInfo.InvariantCulture))
+            );
+    }
+
+    private static string SignificantOf(string number) =>
+        string.Concat(number.TakeWhile(character => character is not ('e' or 'E')).Where(char.IsAsciiDigit)).Trim('0');
 
     private static void CopyToken(ref Utf8JsonReader reader, ValueWork work)
     {

@@ -14,6 +14,9 @@ internal abstract class ValueCodec
     /// <summary>The schema's values are strings.</summary>
     public virtual bool IsOfStrings => false;
 
+    /// <summary>The schema's values are objects in JSON.</summary>
+    public virtual bool IsOfObjects => false;
+
     /// <param name="patternOf">Builds a regular expression of JSON Schema. It gives null for one that it does not know.</param>
     public static ValueCodec Of(ParsedSchema schema, Func<string, ValuePattern?> patternOf) =>
         schema switch

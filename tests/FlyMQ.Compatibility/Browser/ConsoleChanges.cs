@@ -10,6 +10,36 @@ namespace FlyMQ.Compatibility.Browser;
 public sealed class ConsoleChanges
 {
     [Fact]
+    public async Task A_key_is_placed_by_either_hash_and_one_that_lives_elsewhere_is_warned_of()
+    {
+        // Of seven partitions, crc32 gives anna this one, and murmur2 another.
+        const int Home = 5;
+        await using var broker = await ConsoleTab.StartBrokerAsync();
+        using var kafka = new KafkaView(broker.Address);
+        await kafka.Admin.CreateTopicsAsync([
+            new()
+            {
+                Name = "balances",
+                NumPartitions = 7,
+                Configs = new() { ["cleanup.policy"] = "compact" },
+            },
+        ]);
+        await using var tab = await ConsoleTab.OpenAsync(broker);
+        await tab.GoToAsync("topics/balances/records");
+
+        await tab.Button("Produce").First.ClickAsync();
+        await tab.Dialog.Locator("[name=key]").FillAsync("anna");
+        await tab.Dialog.Locator("[name=partition]").SelectOptionAsync("crc32");
+        await tab.SaveAsync("produce-partitioner");
+        await tab.SubmitDialogAsync();
+        Assert.Equal("anna"u8.ToArray(), Assert.Single(kafka.Read("balances", Home)).Key);
+
+        await tab.SubmitAsync("Produce", ("Key", "anna"));
+        await Expect(tab.Page.Locator(".toasts .warn")).ToContainTextAsync($"also has a record in partition {Home}");
+        await tab.SaveAsync("produce-key-elsewhere");
+    }
+
+    [Fact]
     public async Task A_topic_is_configured_grown_purged_and_deleted_and_so_is_its_group()
     {
         await using var broker = await ConsoleTab.StartBrokerAsync();

@@ -100,7 +100,7 @@ public sealed class OptionsLoaderTests
                 "storage.snyc = \"commit\" (flymq.json:2:16): unknown key; the nearest known key is storage.sync (accepted: commit, interval, none)",
                 "storage.sync_interval_ms = \"true\" (flymq.json:2:34): must be a JSON number; accepted: a whole number, 1 to 3600000",
                 "stoarge (flymq.json:3:3): unknown section; the nearest known one is storage",
-                "log.retention.ms = \"5\" (flag --log.retention.ms): unknown key; the nearest known key is topics.retention_ms (accepted: [-1,...])",
+                "log.retention.ms = \"5\" (flag --log.retention.ms): unknown key; the nearest known key is topics.retention_ms, in milliseconds or with a unit: ms, s, m, h, d, w (accepted: [-1,...])",
                 "topics.num_partitions = \"0\" (flymq.json:4:15): not accepted; accepted: a whole number, 1 to 100000",
                 "topics.retention_ms = \"-2\" (flymq.json:4:36): not accepted; accepted: [-1,...]",
                 "node.id = \"-1\" (environment FLYMQ_NODE_ID): not accepted; accepted: a whole number, 0 or more",

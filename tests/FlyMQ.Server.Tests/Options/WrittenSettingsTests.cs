@@ -89,6 +89,7 @@ public sealed class WrittenSettingsTests
     [Theory]
     [InlineData("~/flymq")]
     [InlineData("/srv/flymq\r")]
+    [InlineData("/a,/b")]
     public void A_folder_that_an_earlier_start_made_under_an_odd_name_stays_in_use(string folder)
     {
         var machine = Surroundings.None with { Exists = path => path == folder };
@@ -134,7 +135,7 @@ public sealed class WrittenSettingsTests
 
     [Theory]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
+    [InlineData("utf-8", false)]
     [InlineData("utf-16BE", true)]
     [InlineData("utf-32", true)]
     public void A_file_may_be_in_any_encoding_of_Unicode(string name, bool hasMark)
@@ -166,6 +167,23 @@ public sealed class WrittenSettingsTests
         Assert.DoesNotContain("hunter2", Problem(file), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{ "log.retention.hours": 168 }""", "key is topics.retention_ms, in milliseconds or with a unit")]
+    [InlineData("""{ "topics": { "log.roll.hours": 1 } }""", "key is topics.segment_ms, in milliseconds")]
+    [InlineData("""{ "super.users": "User:a" }""", "key is authorization.super_users (")]
+    [InlineData("""{ "data_dir": "/a,/b" }""", "is a list, and a broker has one data folder")]
+    public void A_setting_as_Kafka_has_it_is_refused_with_ours(string file, string advice) =>
+        Assert.Contains(advice, Problem(file), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("iso-8859-1", "is not UTF-8 in line 2")]
+    [InlineData("utf-16", "UTF-16 without a byte order mark")]
+    public void Another_encoding_is_not_guessed(string name, string cause)
+    {
+        var file = new ConfigFile(FileName, Encoding.GetEncoding(name).GetBytes("{\n\"node\": { \"rack\": \"ö\" } }"));
+        Assert.Contains(cause, Assert.Single(OptionsLoader.Load([], [], file).Problems).What, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Kafkas_properties_get_our_key_for_each_line_and_no_value_is_shown()
     {
@@ -176,7 +194,7 @@ public sealed class WrittenSettingsTests
         Assert.Equal(
             [
                 "node.id (flymq.json:1): FlyMQ's key is node.id",
-                "log.retention.hours (flymq.json:3): FlyMQ's key is topics.retention_ms",
+                "log.retention.hours (flymq.json:3): FlyMQ's key is topics.retention_ms, in milliseconds or with a unit: ms, s, m, h, d, w",
                 "ssl.key.password (flymq.json:4): FlyMQ's key is security.tls.key_password",
                 "num.io.threads (flymq.json:6): FlyMQ has no such key",
             ],

@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Mirrors.Settings;
@@ -55,14 +53,7 @@ internal sealed partial class ClientProperties
     /// <exception cref="IOException">The file cannot be read, or has no settings of a client.</exception>
     public static ClientProperties Read(string path)
     {
-        var bytes = WrittenText.AsUtf8(BytesOf(path));
-        // Java's own encoding of these files is Latin-1.
-        var text = (Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
-        if (text.Contains('\0'))
-        {
-            throw new IOException($"{path} is no text. Name the client's file with lines like security.protocol=SSL.");
-        }
-
+        var text = WrittenText.Read(BytesOf(path), path);
         var properties = new ClientProperties(path, text.Split(["\r\n", "\r", "\n"], StringSplitOptions.None));
         // Otherwise such a file would mean plain text without a login.
         return !properties._properties.ContainsKey("security.protocol") && OtherForm().IsMatch(text)

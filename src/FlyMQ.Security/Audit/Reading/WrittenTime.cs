@@ -35,6 +35,16 @@ public static partial class WrittenTime
         return time ?? throw new FormatException(refusal);
     }
 
+    /// <summary>Reads a number like 20260102 or 20260102030405. Null unless it is a date in the years 1970 to 2199.</summary>
+    internal static DateTimeOffset? OfDigits(long number) =>
+        number.ToString(CultureInfo.InvariantCulture) is { Length: 8 or 14 } digits
+        && Read(digits) is { Year: >= 1970 and < 2200 } time
+            ? time
+            : null;
+
+    /// <summary>As seconds it is a time since 2001, and as milliseconds one in the first months of 1970.</summary>
+    internal static bool LooksLikeSeconds(long number) => number is >= 1_000_000_000 and < 10_000_000_000;
+
     /// <summary>RFC 3339 in UTC, with milliseconds if there are any.</summary>
     internal static string Write(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);

@@ -84,25 +84,45 @@ public sealed class RecordRouteTests(SharedBroker shared)
             $"{m.Timestamp.UnixTimestampMs} {Hex(m.Key)} {Hex(m.Value)} {string.Join(',', m.Headers.Select(h => $"{h.Key}={Hex(h.GetValueBytes())}"))}";
     }
 
-    [Fact]
-    public async Task A_key_goes_to_the_partition_that_the_Java_client_chooses()
+    [Theory]
+    [InlineData("", Confluent.Kafka.Partitioner.Murmur2)]
+    [InlineData("?partitioner=crc32", Confluent.Kafka.Partitioner.ConsistentRandom)]
+    public async Task A_key_goes_to_the_partition_that_the_client_chooses(
+        string query,
+        Confluent.Kafka.Partitioner hash
+    )
     {
-        await shared.CreateAsync("keyed", 7);
+        var topic = $"keyed-{hash}";
+        await shared.CreateAsync(topic, 7);
         var keys = Enumerable
             .Range(1, 20)
             .Select(length => string.Concat(Enumerable.Range(0, length).Select(i => "aß1€-"[(i + length) % 5])))
             .ToList();
-        using var producer = _kafka.Producer(new ProducerConfig { Partitioner = Confluent.Kafka.Partitioner.Murmur2 });
+        using var producer = _kafka.Producer(new ProducerConfig { Partitioner = hash });
         var expected = await Task.WhenAll(
-            keys.Select(key => producer.ProduceAsync("keyed", new() { Key = Encoding.UTF8.GetBytes(key) }))
+            keys.Select(key => producer.ProduceAsync(topic, new() { Key = Encoding.UTF8.GetBytes(key) }))
         );
 
         var produced = await _api.AskAsync<ProduceResult>(
-            "POST topics/keyed/records",
+            $"POST topics/{topic}/records{query}",
             new ProduceRecords(keys.ConvertAll(key => new NewRecord(key)))
         );
 
         Assert.Equal(expected.Select(r => r.Partition.Value), produced.Records.Select(r => r.Partition));
+    }
+
+    [Theory]
+    [InlineData(20_270_107)]
+    [InlineData(1_799_280_000)]
+    public async Task A_timestamp_that_is_a_date_or_seconds_is_refused(long timestamp)
+    {
+        await shared.CreateAsync($"timed-{timestamp}", 1);
+        await _api.RefusesAsync(
+            $"POST topics/timed-{timestamp}/records",
+            new ProduceRecords([new NewRecord(Timestamp: timestamp)]),
+            400,
+            "looks like seconds or a date"
+        );
     }
 
     [Fact]

@@ -5,7 +5,10 @@ import { path, send } from '../lib/api.js';
 import { toBase64, utf8 } from '../lib/bytes.js';
 import { h } from '../lib/dom.js';
 import { count, visible } from '../lib/format.js';
+import { warnOfKeyElsewhere } from './key-elsewhere.js';
 import { firstEncoding, schemaChoice } from './schema-choice.js';
+
+const CRC32 = 'crc32';
 
 const lineOf = (header) => visible(`${header.key}=${header.value ?? ''}`);
 
@@ -23,7 +26,7 @@ export async function openProduce(topic, original = { key: null, value: '', head
   const key = input('key', { value: original.key_json ?? original.key, placeholder: 'none' });
   const value = area(8, original.value_json ?? original.value, '{"hello": "world"}');
   const headers = area(2, original.headers.map(lineOf).join('\n'), 'name=value');
-  const partitions = [['', 'By key'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
+  const partitions = [['', 'By key, as Java'], [CRC32, 'By key, as .NET and librdkafka'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
   const partition = select('partition', partitions, original.partition ?? '');
   const tombstone = checkbox('tombstone', 'No value (a tombstone)', {
     checked: original.value === null,
@@ -45,6 +48,8 @@ export async function openProduce(topic, original = { key: null, value: '', head
   const encodingOf = (part) => (original[`${part}_json`] ? undefined : original[`${part}_encoding`]);
   const isNew = (part, control) => !('offset' in original) || isEdited(control) || schemas[part].isChanged();
 
+  const isByKey = () => partition.value === '' || partition.value === CRC32;
+
   async function onSubmit() {
     const record = {
       key: isNew('key', key) ? key.value || null : original.key,
@@ -52,9 +57,10 @@ export async function openProduce(topic, original = { key: null, value: '', head
       value: value.disabled ? null : isNew('value', value) ? value.value : (original.value ?? ''),
       value_encoding: isNew('value', value) ? encodingOf('value') : original.value_encoding,
       headers: isEdited(headers) ? headers.value.split('\n').filter(Boolean).map(headerOf) : original.headers,
-      partition: partition.value === '' ? null : Number(partition.value),
+      partition: isByKey() ? null : Number(partition.value),
     };
     const query = {
+      ...(partition.value === CRC32 && { partitioner: CRC32 }),
       ...(isNew('key', key) && schemas.key.read()),
       ...(isNew('value', value) && schemas.value.read()),
     };
@@ -63,6 +69,7 @@ export async function openProduce(topic, original = { key: null, value: '', head
     } = await send('POST', path`topics/${target.value}/records`, { query, body: { records: [record] } });
     toast(`Produced to partition ${written.partition} at offset ${count(written.offset)}`);
     dispatchEvent(new Event('produced'));
+    if (isByKey() && record.key !== null) void warnOfKeyElsewhere(target.value, written);
   }
 
   /** A line that is as it was keeps its header, which may be binary. */
@@ -73,7 +80,7 @@ export async function openProduce(topic, original = { key: null, value: '', head
   }
 
   // The copy's partition does not fit another topic or key.
-  if ('offset' in original) target.oninput = key.oninput = () => (partition.value = '');
+  if ('offset' in original) target.oninput = key.oninput = () => (partition.value = isByKey() ? partition.value : '');
   openForm({
     title: original.offset === undefined ? 'Produce a record' : 'Send a record again',
     isWide: true,
