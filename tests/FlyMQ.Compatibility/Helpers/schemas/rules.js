@@ -62,7 +62,9 @@ async function serialize() {
   let value = payment;
   if (format === 'protobuf') {
     const imported = await descriptorOf(name, name);
-    const type = createFileRegistry(await descriptorOf(subject, 'payment.proto'), () => imported).getMessage('shop.Payment');
+    const type = createFileRegistry(await descriptorOf(subject, 'payment.proto'), () => imported).getMessage(
+      'shop.Payment',
+    );
     serializer.registry.add(type);
     value = create(type, payment);
   }
