@@ -26,7 +26,7 @@ export async function openProduce(topic, original = { key: null, value: '', head
   const key = input('key', { value: original.key_json ?? original.key, placeholder: 'none' });
   const value = area(8, original.value_json ?? original.value, '{"hello": "world"}');
   const headers = area(2, original.headers.map(lineOf).join('\n'), 'name=value');
-  const partitions = [['', 'By key, as Java'], [CRC32, 'By key, as .NET and librdkafka'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
+  const partitions = [['', 'By key (Java)'], [CRC32, 'By key (librdkafka)'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
   const partition = select('partition', partitions, original.partition ?? '');
   const tombstone = checkbox('tombstone', 'No value (a tombstone)', {
     checked: original.value === null,
