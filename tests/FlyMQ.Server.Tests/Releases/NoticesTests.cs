@@ -25,7 +25,8 @@ public sealed class NoticesTests
             "Copyright 2010-2016 Mike Bostock",
             "Copyright (c) 2017, Baidu Inc.",
             "SIL OPEN FONT LICENSE",
-            "Google, Inc. and Snappier Authors\n\nRedistribution and use in source and binary forms",
+            "Google, Inc. and Snappier Authors\n\nThe text of Google.Api.CommonProtos",
+            "Google LLC\n\nRedistribution and use in source and binary forms",
             "Permission is hereby granted, free of charge",
             "TERMS AND CONDITIONS FOR USE, REPRODUCTION, AND DISTRIBUTION",
         ];
