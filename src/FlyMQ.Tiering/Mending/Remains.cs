@@ -34,6 +34,8 @@ internal sealed class Remains(
     private const int ReadsAtOnce = 8;
 
     private readonly List<ListedObject> _data = Listed(listing, pointer, ObjectKind.Data);
+    private readonly List<ListedObject> _indexesWithoutData = Listed(listing, pointer, ObjectKind.Index)
+        .FindAll(index => listing.BytesOf(index.Id, ObjectKind.Data) < 0);
 
     /// <param name="nowMs">Stands for the time of records that have none.</param>
     /// <returns>In the order of their offsets, and without overlaps. Of two objects with an offset, the later one has it.</returns>
@@ -41,6 +43,10 @@ internal sealed class Remains(
     {
         var objects = Between(_data, lost.Entry?.Base ?? Offset.Zero, lost.End).Where(data => MayStandIn(data, lost));
         var found = await FindAsync(objects, lost, nowMs).ConfigureAwait(false);
+        // The committed range may be the one whose data is lost, and a sweep may be about to delete its rival.
+        found = found.ConvertAll(each =>
+            Between(_indexesWithoutData, each.Start, each.End).Any() ? each with { IsRange = false } : each
+        );
         return lost.Entry is { IsPage: false } || lost.Start >= pointer.CleanedBelow
             ? Choose(found, lost)
             : await ChooseCleanedAsync(found, lost, nowMs).ConfigureAwait(false);
@@ -100,9 +106,8 @@ internal sealed class Remains(
     private async Task<List<Remnant>> FindGoneAsync(LostObject lost, long nowMs)
     {
         var (from, upTo) = (lost.Entry?.Base ?? Offset.Zero, Offset.Min(lost.End, pointer.CleanedBelow));
-        var indexes = Between(Listed(listing, pointer, ObjectKind.Index), from, upTo);
         List<Remnant> gone = [];
-        foreach (var listed in indexes.Where(each => listing.BytesOf(each.Id, ObjectKind.Data) < 0))
+        foreach (var listed in Between(_indexesWithoutData, from, upTo))
         {
             if (await IndexOrNullAsync(listed).ConfigureAwait(false) is { } index && index.RangeEnd > lost.Start)
             {
