@@ -5,6 +5,7 @@ using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Tiering;
+using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Cluster.Tests.Scenarios;
 
@@ -74,6 +75,29 @@ public sealed class MendingScenarios : Scenario
         Bucket.Objects.Remove(key);
         Quorum.HoldsProposalsOf.Clear();
         AwaitFreed();
+    }
+
+    [Fact]
+    public void A_repair_names_no_leftover_of_a_failed_upload_because_a_sweep_may_be_deleting_it()
+    {
+        BeginTiered(KeptBytes, Quick with { SweepIntervalMs = Never });
+        var (range, partition) = (Tiers.RangesOf(Ledger)[0].Entry, SimulatedCluster.IdOf(0));
+        var (data, manifest) = (
+            Tiers.Keys.Of(partition, range.Base, range.Id, ObjectKind.Data),
+            Needed(".manifest")[0]
+        );
+        var id = range.Id with { Random = Guid.AllBitsSet };
+        var leftover = RangeObjects.Of(id, range.Base, Bucket.Objects[data], [], Quick.BlockBytes, 0);
+        var leftoverKey = Tiers.Keys.Of(partition, range.Base, id, ObjectKind.Data);
+        Bucket.Objects[leftoverKey] = leftover.Data.ToArray();
+        Bucket.Objects[Tiers.Keys.Of(partition, range.Base, id, ObjectKind.Index)] = leftover.Index.ToArray();
+        Lose([data, manifest]);
+
+        Cluster.SwitchTiering(isOn: true);
+        AwaitFreed();
+
+        Assert.DoesNotContain(leftoverKey, Tiers.KeysOf(Ledger));
+        GoOn();
     }
 
     [Theory]
