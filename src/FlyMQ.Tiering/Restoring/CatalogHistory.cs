@@ -69,6 +69,12 @@ internal sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
         var (best, bestVotes, votes) = (-1, int.MinValue, 0);
         foreach (var (place, catalog) in catalogs.Index())
         {
+            // The clock has gone back, so this one may be from any later time.
+            if (best == place - 1 && best >= 0 && catalog.WrittenAtMs < catalogs[best].WrittenAtMs)
+            {
+                continue;
+            }
+
             var isBefore = catalog.WrittenAtMs <= atMs;
             votes += isBefore ? 1 : -1;
             (best, bestVotes) = isBefore && votes > bestVotes ? (place, votes) : (best, bestVotes);

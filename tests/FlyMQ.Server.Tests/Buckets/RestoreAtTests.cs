@@ -74,6 +74,7 @@ public sealed class RestoreAtTests : IDisposable
     [InlineData(new long[] { 10, 20, 30, 5, 40 }, 1)]
     [InlineData(new long[] { 99, 10, 15, 20, 30 }, 3)]
     [InlineData(new long[] { 5, 99, 10, 20, 30 }, 3)]
+    [InlineData(new long[] { 10, 20, 5, 30 }, 1)]
     [InlineData(new long[] { 30, 40 }, -1)]
     public void A_wrong_stamp_hides_no_catalog(long[] stamps, int place) =>
         Assert.Equal(
