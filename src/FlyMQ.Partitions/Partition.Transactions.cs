@@ -57,6 +57,18 @@ public sealed partial class Partition
         return outcome;
     }
 
+    /// <summary>Whether its producers' state knows of transactions, open or ended.</summary>
+    internal bool HasTransactions
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _producers.States?.Transactions is not null;
+            }
+        }
+    }
+
     /// <summary>The transactions that hold readers back; none when this node does not lead.</summary>
     public IReadOnlyList<OpenTransaction> OpenTransactions()
     {

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Tiering;
 /// <summary>The steps of a savepoint, in their order. Each begins when all nodes have answered the one before.</summary>
 internal enum SavepointStep : byte
 {
-    /// <summary>Tells the ends of the tiered partitions and of the groups' logs, and whether markers get written.</summary>
+    /// <summary>Tells the ends of the partitions and of the groups' logs, and whether markers get written.</summary>
     Look = 0,
 
     /// <summary>Holds commits back, and waits for the markers of those that are decided. Tells the coordinator's shards.</summary>
@@ -91,14 +91,15 @@ internal sealed class SavepointSteps(
     private ImmutableArray<SavedEnd> Ends() =>
         [
             .. from partition in partitions.Each()
-            where partition.Remote is not null || partition.Topic == TopicNames.ConsumerOffsets
             let view = partition.View
             where view.IsLeader && view.HighWatermark >= view.EpochStartOffset
             // A restored mirror copies its open transactions again, so they must not count as aborted.
             let end = partition.Mirror is null ? view.HighWatermark : view.LastStableOffset
             select new SavedEnd(partition.Id, view.LeaderEpoch, end)
             {
-                UploadsLate = partition.Remote is TieredLog { Config: { Uploads: false } or { DelaysUploads: true } },
+                UploadsLate = partition.Remote is TieredLog { Config: var config }
+                    ? !config.Uploads || config.DelaysUploads
+                    : !partition.HasTransactions,
                 Undecided =
                 [
                     .. from open in partition.OpenTransactions()

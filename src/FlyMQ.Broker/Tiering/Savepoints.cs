@@ -47,7 +47,14 @@ internal sealed class Savepoints : ISavepoints, IDisposable
         }
 
         var parts = await AskAsync(Leaders(), new(Guid.Empty, SavepointStep.ReadEnds)).ConfigureAwait(false);
-        return parts.Values.SelectMany(part => part.Ends).Any(end => last.GetValueOrDefault(end.Id) != end.End);
+        var image = _metadata.Image;
+        return parts
+            .Values.SelectMany(part => part.Ends)
+            .Any(end =>
+                image.TopicOrNull(end.Id.TopicId) is { } topic
+                && IsSaved(topic)
+                && last.GetValueOrDefault(end.Id) != end.End
+            );
     }
 
     public async Task<Savepoint> TakeAsync()
@@ -76,8 +83,7 @@ internal sealed class Savepoints : ISavepoints, IDisposable
     private int[] Leaders() =>
         [
             .. _metadata
-                .Image.TopicsById.Values.Where(topic => IsSaved(topic) || topic.Name == TopicNames.TransactionState)
-                .SelectMany(topic => topic.Partitions.Select(partition => partition.Leader))
+                .Image.TopicsById.Values.SelectMany(topic => topic.Partitions.Select(partition => partition.Leader))
                 .Where(node => node != PartitionImage.NoLeader)
                 .Distinct(),
         ];
@@ -125,14 +131,19 @@ internal sealed class Savepoints : ISavepoints, IDisposable
         ];
         var current = ends.Values.SelectMany(part => part.Ends).Where(IsCurrent).ToList();
         var point = new Savepoint(
-            [.. current.Where(end => image.PointerOrNull(end.Id) is not null)],
+            [
+                .. current.Where(end =>
+                    image.TopicsById[end.Id.TopicId] is { IsInternal: false } or { Pointers.IsEmpty: false }
+                ),
+            ],
             saved,
             IsBetweenCommits: heldShards == PartitionsOf(image, TopicNames.TransactionState)
         );
         var isWhole =
             point.IsBetweenCommits
             && saved.Length == PartitionsOf(image, TopicNames.ConsumerOffsets)
-            && point.Ends.Length == image.TopicsById.Values.Sum(topic => topic.Pointers.Length);
+            && point.Ends.Count(end => image.PointerOrNull(end.Id) is not null)
+                == image.TopicsById.Values.Sum(topic => topic.Pointers.Length);
         _lastEnds = isWhole ? current.ToDictionary(end => end.Id, end => end.End) : null;
         return point;
 

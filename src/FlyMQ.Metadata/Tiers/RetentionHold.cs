@@ -13,13 +13,12 @@ namespace FlyMQ.Metadata.Tiers;
 /// <param name="Records">The records that would go without the hold, as the leader has last counted them.</param>
 internal sealed record RetentionHold(Offset End, long Records = 0)
 {
-    /// <summary>Gives a restored partition its hold.</summary>
-    public static TierPointer On(TierPointer pointer, ClusterImage image) =>
-        pointer with
-        {
-            Hold =
-                pointer.HasRecords && MetadataVersions.Of(image) >= MetadataVersions.Backups ? new(pointer.End) : null,
-        };
+    /// <summary>Gives a restored partition its hold, and notes its end.</summary>
+    public static TierPointer On(TierPointer pointer, ClusterImage image)
+    {
+        var holds = pointer.HasRecords && MetadataVersions.Of(image) >= MetadataVersions.Backups;
+        return pointer with { Hold = holds ? new(pointer.End) : null, RestoredEnd = holds ? pointer.End : Offset.Zero };
+    }
 }
 
 /// <param name="Records">Null ends the hold.</param>

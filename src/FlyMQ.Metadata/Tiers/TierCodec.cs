@@ -48,7 +48,7 @@ internal static class TierCodec
         writer.Int(pointer.Bytes);
         Write(writer, pointer.Manifest);
         writer.Int(pointer.ResetEpoch.Value);
-        var hasBackup = pointer.Backup != default;
+        var hasBackup = pointer.Backup != default || pointer.RestoredEnd != Offset.Zero;
         var hasLaterFields = pointer.Hold is not null || hasBackup;
         if (!pointer.Sources.IsEmpty || pointer.AdoptedAt != 0 || pointer.HeldAt != 0 || hasLaterFields)
         {
@@ -74,6 +74,11 @@ internal static class TierCodec
             writer.Int((int)pointer.Backup.Holdup);
             writer.Int(pointer.Backup.ClosedAt);
         }
+
+        if (pointer.RestoredEnd != Offset.Zero)
+        {
+            writer.Int(pointer.RestoredEnd.Value);
+        }
     }
 
     public static TierPointer ReadPointer(ref MetadataReader reader) =>
@@ -88,6 +93,7 @@ internal static class TierCodec
             HeldAt = reader.Int(),
             Hold = new RetentionHold(new(reader.Int()), reader.Int()) is { End.Value: > 0 } hold ? hold : null,
             Backup = new(reader.Int(), reader.Int(), (BackupHoldup)reader.Int32()) { ClosedAt = reader.Int() },
+            RestoredEnd = new(reader.Int()),
         };
 
     public static void Write(MetadataWriter writer, TierSource source)

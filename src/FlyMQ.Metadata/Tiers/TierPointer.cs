@@ -48,6 +48,9 @@ internal sealed record TierPointer(long Since, long Revision)
 
     public BackupState Backup { get; init; }
 
+    /// <summary>The offset after the records that a restore has brought; 0 without one.</summary>
+    public Offset RestoredEnd { get; init; }
+
     /// <summary>The tiered end.</summary>
     public Offset End => Manifest?.End ?? Offset.Zero;
 

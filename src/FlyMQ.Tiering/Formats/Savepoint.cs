@@ -13,15 +13,18 @@ internal sealed record SavedEnd(TopicIdPartition Id, LeaderEpoch Epoch, Offset E
 {
     public ImmutableArray<UndecidedTransaction> Undecided { get; init; } = [];
 
-    /// <summary>The topic's keys delay or stop its uploads, so it does not hold the other partitions back.</summary>
+    /// <summary>
+    /// It does not hold the other partitions back: the topic's keys delay or stop its uploads, or it is neither tiered nor
+    /// has transactions.
+    /// </summary>
     public bool UploadsLate { get; init; }
 }
 
 /// <summary>
-/// One moment of a cluster: how far its tiered partitions reached, and where its groups stood. Its catalog lacks the
+/// One moment of a cluster: how far its partitions reached, and where its groups stood. Its catalog lacks the
 /// records that had not been uploaded then. Later catalogs bring them.
 /// </summary>
-/// <param name="Ends">Lacks the partitions whose leaders have not answered.</param>
+/// <param name="Ends">Also of topics that may be tiered later. Lacks the partitions whose leaders have not answered.</param>
 /// <param name="Groups">Were read before the ends, so no offset lies beyond its output. Shards may be lacking too.</param>
 /// <param name="IsBetweenCommits">Each committed transaction had either all its markers or none.</param>
 internal sealed record Savepoint(ImmutableArray<SavedEnd> Ends, ImmutableArray<GroupsId> Groups, bool IsBetweenCommits)

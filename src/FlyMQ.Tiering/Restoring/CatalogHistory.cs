@@ -12,7 +12,12 @@ internal sealed record LoadedCatalog(int Place, long WrittenAtMs, CatalogContent
 {
     private readonly Dictionary<TopicIdPartition, SavedEnd> _ends = Content.Savepoint.Ends.ToDictionary(end => end.Id);
 
+    /// <summary>Stands for the time before a cluster's first catalog, which every partition reaches.</summary>
+    public static LoadedCatalog BeforeTheFirst => new(-1, 0, new(ClusterImage.Empty, [], Savepoint.None));
+
     public ClusterImage Image => Content.Image;
+
+    public string TimeText => Place < 0 ? "the beginning of the backup" : CatalogHistory.TextOf(WrittenAtMs);
 
     public SavedEnd? EndOf(TopicIdPartition partition) => _ends.GetValueOrDefault(partition);
 

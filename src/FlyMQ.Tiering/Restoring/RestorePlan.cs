@@ -152,8 +152,15 @@ internal sealed class RestorePlan(
     private static bool Continues(RestoredLog log, LoadedCatalog catalog) =>
         log.Pointer.Continues(catalog.Image.PointerOrNull(log.Id));
 
+    /// <summary>The partition was there at a catalog, and its uploads have begun later.</summary>
+    private static bool IsTieredAfter(RestoredLog log, LoadedCatalog catalog) =>
+        log.Pointer.Since > catalog.Image.Version
+        && log.Pointer.AdoptedAt == 0
+        && catalog.Image.PartitionOrNull(log.Id) is not null;
+
     private static bool Reaches(RestoredLog log, LoadedCatalog catalog) =>
-        !Continues(log, catalog) || (catalog.EndOf(log.Id) is { } saved && (saved.UploadsLate || saved.End <= log.End));
+        !(Continues(log, catalog) || IsTieredAfter(log, catalog))
+        || (catalog.EndOf(log.Id) is { } saved && (saved.UploadsLate || saved.End <= log.End));
 
     private static Offset UndecidedFrom(SavedEnd saved) =>
         saved.Undecided.Select(open => open.FirstOffset).Aggregate(saved.End, Offset.Min);
@@ -258,15 +265,29 @@ internal sealed class RestorePlan(
                 ? await history.PlaceBeforeDeletionAsync(only.Id).ConfigureAwait(false)
                 : chosen.Place;
         RestoredLog? laggard = null;
+        LoadedCatalog? beforeFirstUploads = null,
+            oldest = null;
         var found = await history
             .FindAsync(place, step: -1, catalog =>
             {
-                var behind = _logs.Values.FirstOrDefault(log => !Reaches(log, catalog));
-                laggard = behind ?? laggard;
-                return !HasSavepoints(catalog) || (behind is null && IsWhole(catalog));
+                var behind = _logs.Values.Where(log => !Reaches(log, catalog)).ToList();
+                (laggard, oldest) = (behind.FirstOrDefault() ?? laggard, catalog);
+                if (IsWhole(catalog) && behind.TrueForAll(log => IsTieredAfter(log, catalog)))
+                {
+                    beforeFirstUploads ??= catalog;
+                }
+
+                return !HasSavepoints(catalog) || (behind.Count == 0 && IsWhole(catalog));
             })
             .ConfigureAwait(false);
-        if (found is null || !HasSavepoints(found))
+        // A topic whose first upload is not over must not leave all others without a savepoint.
+        found = found is not null && HasSavepoints(found) ? found : beforeFirstUploads;
+        if (found is null && oldest is { Image.Tiers.Catalog: null } && HasSavepoints(oldest) && laggard is not null)
+        {
+            found = LoadedCatalog.BeforeTheFirst;
+        }
+
+        if (found is null)
         {
             history.Notes.Add(
                 "The bucket has no savepoint that all partitions reach. A transaction may come back in part, "
@@ -286,7 +307,7 @@ internal sealed class RestorePlan(
         {
             var cause = laggard is null ? "" : $", because the bucket has no more of {NameOf(laggard.Id)}";
             history.Notes.Add(
-                $"Partitions with transactions end at {TextOf(found.WrittenAtMs)}{cause}. "
+                $"Partitions with transactions end at {found.TimeText}{cause}. "
                     + $"--all-records adds {_leftOut.Values.Sum()} later offsets, among which a transaction may be incomplete."
             );
         }
@@ -312,7 +333,7 @@ internal sealed class RestorePlan(
         ];
         foreach (var log in (await GatherAsync(point, cut, isCut: true).ConfigureAwait(false)).Values)
         {
-            Replace(log);
+            Replace(log, _logs[log.Id].End);
         }
     }
 
@@ -321,29 +342,36 @@ internal sealed class RestorePlan(
     private async Task CutLaterAsync(LoadedCatalog point, int place)
     {
         var later = _logs.Values.Where(log => !Continues(log, point) && log.HasTransactionsFrom(Offset.Zero)).ToList();
-        var younger = later.FindAll(log => point.Image.PartitionOrNull(log.Id) is null);
-        var older = later.Except(younger).ToList();
-        foreach (var (log, first) in await FirstCatalogsAsync(younger, point).ConfigureAwait(false))
+        var adopted = later.FindAll(log =>
+            point.Image.PartitionOrNull(log.Id) is not null && !IsTieredAfter(log, point)
+        );
+        var unfinished = _logs.Values.Where(log => !Reaches(log, point)).Select(log => log.Id.TopicId).ToHashSet();
+        foreach (var (log, first) in await FirstCatalogsAsync([.. later.Except(adopted)], point).ConfigureAwait(false))
         {
-            // All its transactions came after the point, but for those that a restore has brought.
-            var pointer = first.Image.PointerOrNull(log.Id)!;
-            if (RestoredTopicIds.VersionOf(log.Id.TopicId) == 0 || pointer.Manifest is null)
+            // A younger partition's transactions all came after the point, but for those that a restore has brought.
+            var saved = IsTieredAfter(log, point) && !unfinished.Contains(log.Id.TopicId) ? point.EndOf(log.Id) : null;
+            var end = saved?.End ?? log.Pointer.RestoredEnd;
+            if (log.HasTransactionsFrom(saved is null ? end : UndecidedFrom(saved)))
             {
-                var end = log.End;
-                log.CutAt(log.Start, []);
-                NoteCut(log, end);
-            }
-            else if (pointer.HasInheritedManifest)
-            {
-                Replace((await GatherAsync(first, [log.Id], isCut: false).ConfigureAwait(false))[log.Id]);
-            }
-            else
-            {
-                older.Add(log);
+                var earlier = await RebuildAsync(log.Id, first, end).ConfigureAwait(false);
+                earlier = earlier.Problem is null && earlier.End >= Offset.Min(end, log.End) ? earlier : log;
+                var formerEnd = log.End;
+                earlier.CutAt(end, saved?.Undecided ?? []);
+                Replace(earlier, formerEnd);
             }
         }
 
-        if (older.Count == 0)
+        history.Notes.AddRange(
+            from id in unfinished
+            select $"The first upload of {chosen.TopicOrNull(id)!.Name} had not ended, so its transactions are left out."
+        );
+        await CutAdoptedAsync(adopted, point, place).ConfigureAwait(false);
+    }
+
+    /// <summary>An adoption joins the logs of two clusters, so only a savepoint after it can serve.</summary>
+    private async Task CutAdoptedAsync(List<RestoredLog> adopted, LoadedCatalog point, int place)
+    {
+        if (adopted.Count == 0)
         {
             return;
         }
@@ -351,17 +379,17 @@ internal sealed class RestorePlan(
         var own = await history
             .FindAsync(place, step: -1, each => each.Place <= point.Place || Serves(each))
             .ConfigureAwait(false);
-        await (own?.Place > point.Place ? CutAsync(own, older) : Task.CompletedTask).ConfigureAwait(false);
+        await (own?.Place > point.Place ? CutAsync(own, adopted) : Task.CompletedTask).ConfigureAwait(false);
         history.Notes.Add(
-            $"The savepoint of {TextOf(point.WrittenAtMs)} is from before {NameOf(older[0].Id)} "
-                + $"{(older.Count > 1 ? $"and {older.Count - 1} more partitions were" : "was")} tiered. "
+            $"The savepoint of {TextOf(point.WrittenAtMs)} is from before {NameOf(adopted[0].Id)} "
+                + $"{(adopted.Count > 1 ? $"and {adopted.Count - 1} more partitions were" : "was")} adopted. "
                 + (own?.Place > point.Place ? "A transaction that also wrote to other topics" : "A transaction there")
                 + " may come back in part."
         );
 
         bool Serves(LoadedCatalog catalog) =>
             catalog.Content.Savepoint.IsBetweenCommits
-            && older.TrueForAll(log => Continues(log, catalog) && Reaches(log, catalog));
+            && adopted.TrueForAll(log => Continues(log, catalog) && Reaches(log, catalog));
     }
 
     /// <summary>Takes the groups back to a savepoint. Input that they have read since comes back, even if it was deleted.</summary>
@@ -382,7 +410,7 @@ internal sealed class RestorePlan(
         if (repeated.Count > 0)
         {
             history.Notes.Add(
-                $"Groups go back to {TextOf(point.WrittenAtMs)}, because the output of their later work may be missing. "
+                $"Groups go back to {point.TimeText}, because the output of their later work may be missing. "
                     + "With --all-records they keep their later offsets."
             );
         }
@@ -402,8 +430,7 @@ internal sealed class RestorePlan(
             return;
         }
 
-        var whole = (await GatherAsync(first, [log.Id], isCut: false).ConfigureAwait(false))[log.Id];
-        await ExtendAsync([whole], new() { [log.Id] = log.End }, first.Place + 1).ConfigureAwait(false);
+        var whole = await RebuildAsync(log.Id, first, log.End).ConfigureAwait(false);
         // The deletion may have hidden transactions that came after the point.
         var saved = first.Place == point.Place ? point.EndOf(log.Id) : null;
         var isCut = whole.HasTransactionsFrom(saved is null ? Offset.Zero : UndecidedFrom(saved));
@@ -421,6 +448,14 @@ internal sealed class RestorePlan(
         );
     }
 
+    /// <summary>A partition as a catalog has it, with the later uploads up to an offset as they were before any compaction.</summary>
+    private async Task<RestoredLog> RebuildAsync(TopicIdPartition id, LoadedCatalog first, Offset upTo)
+    {
+        var log = (await GatherAsync(first, [id], isCut: false).ConfigureAwait(false))[id];
+        await ExtendAsync([log], new() { [id] = upTo }, first.Place + 1).ConfigureAwait(false);
+        return log;
+    }
+
     /// <summary>Gives each partition the first catalog from a point on that has its pointer.</summary>
     private async Task<List<(RestoredLog Log, LoadedCatalog First)>> FirstCatalogsAsync(
         List<RestoredLog> logs,
@@ -428,7 +463,7 @@ internal sealed class RestorePlan(
     )
     {
         List<(RestoredLog, LoadedCatalog)> found = [];
-        for (var (left, place) = (logs, point.Place); left.Count > 0; )
+        for (var (left, place) = (logs, Math.Max(0, point.Place)); left.Count > 0; )
         {
             var next = await history
                 .FindAsync(place, step: 1, each =>
@@ -444,19 +479,13 @@ internal sealed class RestorePlan(
         return found;
     }
 
-    private void Replace(RestoredLog earlier)
+    private void Replace(RestoredLog earlier, Offset formerEnd)
     {
-        var whole = _logs[earlier.Id];
-        earlier.DeleteBefore(whole.Start);
+        earlier.DeleteBefore(_logs[earlier.Id].Start);
         _logs[earlier.Id] = earlier;
-        NoteCut(earlier, whole.End);
-    }
-
-    private void NoteCut(RestoredLog log, Offset formerEnd)
-    {
-        if (formerEnd > log.End)
+        if (formerEnd > earlier.End)
         {
-            _leftOut[log.Id] = formerEnd - log.End;
+            _leftOut[earlier.Id] = formerEnd - earlier.End;
         }
     }
 }

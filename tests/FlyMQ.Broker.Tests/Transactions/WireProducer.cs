@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Tests.Transactions;
 /// <summary>A transactional producer of either protocol version, request by request.</summary>
 internal sealed class WireProducer(Running.Client client, string id, bool version2)
 {
-    private readonly Dictionary<string, int> _sequences = [];
+    private readonly Dictionary<(string, int), int> _sequences = [];
 
     public ProducerIdentity Identity { get; private set; } = ProducerIdentity.None;
 
@@ -53,10 +53,10 @@ internal sealed class WireProducer(Running.Client client, string id, bool versio
         return this;
     }
 
-    public async Task SendAsync(string topic, string value)
+    public async Task SendAsync(string topic, string value, int partition = 0)
     {
         Assert.Equal(ErrorCode.None, version2 ? ErrorCode.None : await AddAsync(topic));
-        Assert.Equal(ErrorCode.None, await ProduceAsync(topic, value));
+        Assert.Equal(ErrorCode.None, await ProduceAsync(topic, value, partition: partition));
     }
 
     public Task<ErrorCode> AddAsync(string topic) =>
@@ -74,18 +74,24 @@ internal sealed class WireProducer(Running.Client client, string id, bool versio
         });
 
     /// <param name="writer">An earlier identity, for a request that was delayed.</param>
-    public async Task<ErrorCode> ProduceAsync(string topic, string value, ProducerIdentity? writer = null)
+    public async Task<ErrorCode> ProduceAsync(
+        string topic,
+        string value,
+        ProducerIdentity? writer = null,
+        int partition = 0
+    )
     {
-        var sequence = _sequences.GetValueOrDefault(topic);
+        var sequence = _sequences.GetValueOrDefault((topic, partition));
         var request = Words.Produce(topic, Batch(writer ?? Identity, sequence, value));
         request.TransactionalId = id;
+        request.TopicData[0].PartitionData[0].Index = partition;
         var error = await RetryAsync(async () =>
             (await client.AskAsync(request, version2 ? (short)12 : (short)10))
                 .Responses[0]
                 .PartitionResponses[0]
                 .ErrorCode
         );
-        _sequences[topic] = sequence + (error == ErrorCode.None ? 1 : 0);
+        _sequences[(topic, partition)] = sequence + (error == ErrorCode.None ? 1 : 0);
         return error;
     }
 

@@ -108,6 +108,7 @@ public sealed class FaultyBucketTests : IDisposable
 
         await RestoreAsync(node, source, Topic);
 
+        await node.UntilLedAsync(Topic);
         await TieredNode.UntilAsync(() => DataIn(node.Root).SequenceEqual(data[1..]), "the other copies");
         Assert.True(node.Image.Topics[Topic].IsRestoring);
 

@@ -172,7 +172,8 @@ internal sealed class TieredNode : IAsyncDisposable
 
         static bool IsWhole(LoadedCatalog catalog) =>
             catalog.Content.Savepoint is { IsBetweenCommits: true } point
-            && point.Ends.Length == catalog.Image.Topics.Values.Sum(topic => topic.Pointers.Length)
+            && point.Ends.Count(end => catalog.Image.PointerOrNull(end.Id) is not null)
+                == catalog.Image.Topics.Values.Sum(topic => topic.Pointers.Length)
             && point.Groups.Length == (catalog.Image.TopicOrNull("__consumer_offsets")?.Partitions.Length ?? 0);
     }
 

@@ -161,6 +161,84 @@ public sealed class WholeTransactionsTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("restored")]
+    [InlineData("tiered")]
+    [InlineData("tiered, and never uploaded whole")]
+    [InlineData("the first to be tiered")]
+    [Trait("long", "tiering")]
+    public async Task A_topic_that_reaches_no_savepoint_of_its_own_shows_no_part_of_a_transaction(string kind)
+    {
+        await using var lost = await new TieredNode(_store).StartAsync();
+        var isFirst = kind == "the first to be tiered";
+        await lost.Client.CreateAsync("other", 1, isFirst ? [] : TieredNode.Tiered);
+        var id = await lost.Client.CreateAsync("orders", 2, kind == "restored" ? TieredNode.Tiered : []);
+        var writer = await new WireProducer(lost.Client, "bank", version2: true).InitAsync();
+        var isOldWhole = kind is "restored" or "tiered";
+        await CommitAsync("old", "orders");
+        await (isFirst ? Task.CompletedTask : lost.UntilSavedAsync("other", end: 2));
+        await (isFirst ? Task.CompletedTask : lost.MomentAsync());
+
+        // No catalog comes until the next transaction is committed, and the second partition never uploads that.
+        var topic = kind == "restored" ? "restored" : "orders";
+        _store.Refuse((_, key) => IsLaterCatalog(key) || (!isOldWhole && IsSecond(key)));
+        if (kind == "restored")
+        {
+            await TieredNode.UntilAsync(
+                () => lost.Image.Topics["orders"].Pointers.All(each => each.End.Value == 2),
+                "both"
+            );
+            await lost.Api.AskAsync<RestoreResult>("POST topics/orders/restore", new RestoreRequest(As: topic));
+            await lost.UntilLedAsync(topic);
+            id = lost.Image.Topics[topic].Id;
+        }
+        else
+        {
+            await lost.Api.ChangeAsync(
+                "PATCH topics/orders/configs",
+                """{"configs":{"remote.storage.enable":"true"}}"""
+            );
+            await lost.UntilLedAsync(topic);
+            await TieredNode.UntilAsync(() => !isOldWhole || EndOf(1) == 2, "the first upload");
+        }
+
+        _store.Refuse((_, key) => IsLaterCatalog(key) || IsSecond(key));
+        await CommitAsync("in part", topic);
+        await TieredNode.UntilAsync(() => EndOf(0) == 4, "the upload");
+        _store.Refuse((_, key) => IsSecond(key));
+        await lost.UntilSavedAsync(topic, end: 4);
+        await (isFirst ? Task.CompletedTask : lost.UntilSavedAsync("other", end: 4));
+        var root = lost.Root;
+        await lost.EndAsync();
+        _store.Mend();
+
+        await using var whole = new TieredNode(_store);
+        await using var all = new TieredNode(_store);
+        var (_, text) = await whole.RestoreAsync();
+        await all.RestoreAsync(new() { From = $"s3://records/{root}", TakesAllRecords = true });
+        await Task.WhenAll(whole.StartAsync(), all.StartAsync());
+
+        Assert.Equal(isOldWhole ? ["old"] : (string[])[], whole.Read(topic));
+        Assert.Equal(isOldWhole ? ["old"] : (string[])[], whole.Read(topic, 1));
+        Assert.Equal(isFirst ? [] : (string[])["old"], whole.Read("other"));
+        Assert.Contains("--all-records adds", text, StringComparison.Ordinal);
+        Assert.Equal(["old", "in part"], all.Read(topic));
+
+        long? EndOf(int index) => lost.Image.Topics[topic].PointerOrNull(index)?.End.Value;
+
+        bool IsLaterCatalog(string key) => !isFirst && key.Contains("catalog", StringComparison.Ordinal);
+
+        bool IsSecond(string key) => key.Contains($"{KafkaUuid.ToText(id)}/1/", StringComparison.Ordinal);
+
+        async Task CommitAsync(string value, string name)
+        {
+            await writer.SendAsync(name, value);
+            await writer.SendAsync(name, value, 1);
+            await writer.SendAsync("other", value);
+            await writer.FinishAsync(commits: true);
+        }
+    }
+
     [Fact]
     public void A_queue_at_the_same_offset_gets_the_dead_jobs_of_the_savepoint()
     {
