@@ -683,6 +683,16 @@ groups:
           description: "The copy gets older. Runbook: flymq-cli mirror status says what is in the way."
           runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmirrorfails"
 
+      - alert: FlyMQMirrorSourceStillWritten
+        expr: flymq_mirror_uncopied_records{job="flymq"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of the mirror {{ $labels.mirror }} has {{ $value }} records that its promoted topics lack"
+          description: "A producer may still write there. Runbook: flymq-cli mirror status names the topics."
+          runbook_url: "{{ $externalURL }}/user/runbooks.md#flymqmirrorsourcestillwritten"
+
       - alert: FlyMQMirrorBehind
         expr: |
           flymq_mirror_lag_seconds{job="flymq"} > 5 * 60

@@ -1521,6 +1521,26 @@ tests:
               description: "They copy no more. Runbook: flymq-cli mirror status has the reason."
               runbook_url: "/user/runbooks.md#flymqmirrorstopped"
 
+  # FlyMQMirrorSourceStillWritten: a producer was forgotten at one source; the other is switched off.
+  - interval: 1m
+    input_series:
+      - series: 'flymq_mirror_uncopied_records{job="flymq", instance="a:9094", mirror="old"}'
+        values: '0x5 40x10'
+      - series: 'flymq_mirror_uncopied_records{job="flymq", instance="a:9094", mirror="gone"}'
+        values: '0x15'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: FlyMQMirrorSourceStillWritten
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: FlyMQMirrorSourceStillWritten
+        exp_alerts:
+          - exp_labels: { severity: critical, job: flymq, instance: "a:9094", mirror: old }
+            exp_annotations:
+              summary: "The source of the mirror old has 40 records that its promoted topics lack"
+              description: "A producer may still write there. Runbook: flymq-cli mirror status names the topics."
+              runbook_url: "/user/runbooks.md#flymqmirrorsourcestillwritten"
+
   # FlyMQMirrorFails: a source that stays away; one that restarts.
   - interval: 1m
     input_series:

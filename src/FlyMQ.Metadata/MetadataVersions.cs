@@ -35,6 +35,9 @@ public static class MetadataVersions
     /// <summary>The bucket as a backup: its history, its savepoints, and the commands that serve them.</summary>
     internal const short Backups = DeadJobs;
 
+    /// <summary>The savepoints of mirrored topics, the markers that withdraw transactions, and the ends of promoted topics.</summary>
+    internal const short MirrorSavepoints = DeadJobs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = DeadJobs;
 

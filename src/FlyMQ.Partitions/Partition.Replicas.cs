@@ -246,9 +246,10 @@ public sealed partial class Partition
             // A restore to a time needs the values that later ones replace, so a backup gets them first.
             var uploaded =
                 bounds is { IsBackup: true } && remote!.Cleaning is not null ? bounds.Next : _view.LastStableOffset;
-            return new CleaningLimits(Offset.Min(_view.LastStableOffset, uploaded), _view.HighWatermark, others)
+            return new CleaningLimits(Offset.Min(DecidedBelow(_view), uploaded), _view.HighWatermark, others)
             {
                 Goal = goal,
+                Withdrawn = _view.Aborted.Withdrawn is { IsEmpty: false } withdrawn ? withdrawn : null,
                 KeepsTransactions = keepsTransactions,
                 IsCleanedInBucket = remote?.Cleaning is not null && bounds is { IsBackup: false },
             };

@@ -41,7 +41,7 @@ public sealed partial class Partition
     public AppendOutcome AppendMarker(TransactionMarker marker, LeaderEpoch? leaderEpoch = null)
     {
         var nowMs = NowMs();
-        var batch = marker.ToBatch(nowMs);
+        var batch = marker.ToBatch(marker.DecidedAtMs ?? nowMs);
         AppendOutcome outcome;
         lock (_gate)
         {
@@ -56,6 +56,12 @@ public sealed partial class Partition
         _replicaWatchers?.Notify(this);
         return outcome;
     }
+
+    /// <summary>Below it no transaction is open, and no promotion withdraws one. Uploads and compaction end there.</summary>
+    internal Offset DecidedBelow(ReadView view) =>
+        _mirror?.UnsavedFrom is { } unsaved && _producers.States is not { Transactions: null }
+            ? Offset.Min(view.LastStableOffset, unsaved)
+            : view.LastStableOffset;
 
     /// <summary>Whether its producers' state knows of transactions, open or ended.</summary>
     internal bool HasTransactions

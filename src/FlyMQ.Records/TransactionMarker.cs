@@ -10,6 +10,9 @@ public sealed record TransactionMarker(long ProducerId, short ProducerEpoch, boo
     /// <summary>The coordinator's count of the transactions of this id; null in a marker from an administrator.</summary>
     public long? Number { get; init; }
 
+    /// <summary>The time of all markers of the transaction, by which a mirror tells it from the next. Null for the leader's.</summary>
+    public long? DecidedAtMs { get; init; }
+
     public byte[] ToBatch(long timestampMs) =>
         ControlRecord.BuildEndTransactionMarker(
             Commits ? ControlRecordType.Commit : ControlRecordType.Abort,

@@ -7,6 +7,8 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>What the nodes say of one mirror: each leader of its partitions, and the controller of its last check.</summary>
 internal sealed class CopiedEnds
 {
+    private static readonly TimeSpan ReadingWait = TimeSpan.FromSeconds(20);
+
     private readonly Dictionary<(string, int), CopiedPartition> _partitions = [];
 
     /// <param name="image">Says who leads. A node that has lost a partition may not know that yet.</param>
@@ -41,6 +43,18 @@ internal sealed class CopiedEnds
     {
         var request = new ReportRequest(ReportKind.Mirror, topics, Mirror: mirror.Name);
         var (reports, missing) = await cluster.ReportsAsync(request, cancellation);
+        return new CopiedEnds(reports, missing, cluster.Backend.Parts.Metadata.Image);
+    }
+
+    /// <summary>Also has the leaders read the markers around the savepoint.</summary>
+    public static async Task<CopiedEnds> AskWithProducersAsync(
+        AdminCluster cluster,
+        MirrorImage mirror,
+        CancellationToken cancellation
+    )
+    {
+        var request = new ReportRequest(ReportKind.MirroredTransactions, Mirror: mirror.Name);
+        var (reports, missing) = await cluster.ReportsAsync(request, cancellation, ReadingWait);
         return new CopiedEnds(reports, missing, cluster.Backend.Parts.Metadata.Image);
     }
 

@@ -3,7 +3,7 @@ using FlyMQ.Metadata;
 
 namespace FlyMQ.Admin.Mirrors;
 
-/// <summary>Runs a <see cref="MirrorLoop"/> for each mirror. Without mirrors it only follows the image.</summary>
+/// <summary>Runs a <see cref="MirrorLoop"/> for each mirror, and a <see cref="SourceWatch"/> once it has promoted topics. Without mirrors it only follows the image.</summary>
 internal sealed class MirrorController : IAsyncDisposable
 {
     private readonly AdminCluster _cluster;
@@ -12,7 +12,7 @@ internal sealed class MirrorController : IAsyncDisposable
 
     // Guards the loops.
     private readonly Lock _gate = new();
-    private readonly Dictionary<Guid, Task> _loops = [];
+    private readonly Dictionary<(Guid Mirror, bool IsWatch), Task> _loops = [];
 
     public MirrorController(AdminCluster cluster)
     {
@@ -50,12 +50,25 @@ internal sealed class MirrorController : IAsyncDisposable
 
             foreach (var mirror in change.After.Mirrors.Values)
             {
-                if (!mirror.IsPromoted && !_stopping.IsCancellationRequested && !_loops.ContainsKey(mirror.Id))
+                if (!mirror.IsPromoted && !_stopping.IsCancellationRequested && !_loops.ContainsKey((mirror.Id, false)))
                 {
-                    _loops[mirror.Id] = Task.Run(async () =>
+                    _loops[(mirror.Id, false)] = Task.Run(async () =>
                     {
                         using var loop = new MirrorLoop(_cluster, mirror.Name, mirror.Id, _stopping.Token);
                         await loop.RunAsync();
+                    });
+                }
+
+                if (
+                    !mirror.Promoted.IsEmpty
+                    && !_stopping.IsCancellationRequested
+                    && !_loops.ContainsKey((mirror.Id, true))
+                )
+                {
+                    _loops[(mirror.Id, true)] = Task.Run(async () =>
+                    {
+                        using var watch = new SourceWatch(_cluster, mirror.Name, mirror.Id, _stopping.Token);
+                        await watch.RunAsync();
                     });
                 }
             }

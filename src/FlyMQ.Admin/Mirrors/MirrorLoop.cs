@@ -24,6 +24,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
 
     private readonly MirrorControlEvents _events = new(cluster.Backend.Parts.Loggers.CreateLogger("FlyMQ.Mirrors"));
     private SourceCluster? _source;
+    private OffsetHold<List<SourceGroup>>? _hold;
     private long _revision = -1;
     private Round _comparison = Round.Due,
         _offsets = Round.Due;
@@ -57,7 +58,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     public void Dispose()
     {
         _source?.Dispose();
-        (_source, _comparison, _offsets) = (null, Round.Due, Round.Due);
+        (_source, _hold, _comparison, _offsets) = (null, null, Round.Due, Round.Due);
         cluster.Backend.Broker.MirrorChecks.Set(id, null);
     }
 
@@ -150,10 +151,13 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         var topics = mirror.TopicIds.Select(topic => image.TopicsById[topic]).Where(t => !t.Mirror!.IsPromoting);
         var copy = new OffsetCopy(cluster, _source!, mirror, topics, findings, stopping);
         var groups = await copy.ReadAsync();
-        await copy.WriteAsync(groups);
+        _hold ??= new(cluster, stopping);
+        var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
+        await copy.WriteAsync(released ?? groups, areHeld: released is null);
         _groups = [.. groups.Where(group => !group.IsShareGroup).Select(group => group.Id)];
-        _answeredAt = findings.Problems.Count == 0 ? Parts.Time.GetTimestamp() : _answeredAt;
-        return (int)Math.Min(groups.Sum(group => (long)group.Offsets.Count) * MsOfOffset, LongestOffsetsMs);
+        _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
+        var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);
+        return (int)Math.Min(read * MsOfOffset, LongestOffsetsMs);
     }
 
     private void Publish()

@@ -36,9 +36,13 @@ internal sealed class OffsetCopy(
         source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
 
     /// <summary>Commits what <see cref="ReadAsync"/> has given. What is not taken becomes a finding.</summary>
-    public async Task WriteAsync(List<SourceGroup> groups)
+    /// <param name="areHeld">
+    /// <see cref="OffsetHold{T}"/> has not released them. They only move back then, and a group without an offset here gets
+    /// the partition's start, so that it skips nothing after a forced promotion.
+    /// </param>
+    public async Task WriteAsync(List<SourceGroup> groups, bool areHeld = false)
     {
-        var commits = await CommitAsync(groups, replaced: []);
+        var commits = await CommitAsync(groups, replaced: [], areHeld);
         var rewound = commits
             .SelectMany(
                 commit => commit.Ahead.Where(a => a.IsMirrored),
@@ -47,7 +51,23 @@ internal sealed class OffsetCopy(
             .ToDictionary(a => a.Key, a => a.Offset);
         if (rewound.Count > 0)
         {
-            commits = await CommitAsync(await ReadAsync(), rewound);
+            // Of the new reading only what moves back, because the rest may be ahead of its output.
+            var back = (await ReadAsync()).ConvertAll(group =>
+                group with
+                {
+                    Offsets =
+                    [
+                        .. group.Offsets.Where(o =>
+                            o.Offset < rewound.GetValueOrDefault((group.Id, o.Topic, o.Partition))
+                        ),
+                    ],
+                }
+            );
+            commits =
+            [
+                .. commits.Select(commit => commit with { Ahead = [.. commit.Ahead.Where(a => !a.IsMirrored)] }),
+                .. await CommitAsync(back, rewound, areHeld: false),
+            ];
         }
 
         foreach (var group in groups.Where(group => group.IsShareGroup))
@@ -97,13 +117,12 @@ internal sealed class OffsetCopy(
 
     // The offsets of a later topic of the same name say nothing of the copy.
     private bool IsCopied(string name) =>
-        _topics.GetValueOrDefault(name)?.Mirror is { } mark
-        && source.Topics.GetValueOrDefault(name)?.TopicId is { } id
-        && (id == mark.SourceTopicId || id == Guid.Empty || mark.SourceTopicId == Guid.Empty);
+        _topics.GetValueOrDefault(name)?.Mirror is { } mark && source.Lists(name, mark.SourceTopicId);
 
     private async Task<List<MirroredCommit>> CommitAsync(
         List<SourceGroup> groups,
-        Dictionary<(string Group, string Topic, int Partition), long> replaced
+        Dictionary<(string Group, string Topic, int Partition), long> replaced,
+        bool areHeld
     )
     {
         List<string> read = [.. groups.SelectMany(group => group.Offsets).Select(offset => offset.Topic).Distinct()];
@@ -137,7 +156,7 @@ internal sealed class OffsetCopy(
                     offset.Partition,
                     offset.Offset,
                     offset.Metadata,
-                    ends.Of(offset.Topic, offset.Partition)!.Copied,
+                    LimitOf(ends.Of(offset.Topic, offset.Partition)!),
                     replaced.GetValueOrDefault((group.Id, offset.Topic, offset.Partition), -1)
                 ));
             pieces.AddRange(offsets.Chunk(OffsetsOfCommit).Select(some => new MirroredGroup(group.Id, some)));
@@ -145,13 +164,16 @@ internal sealed class OffsetCopy(
 
         var answers = await Task.WhenAll(pieces.GroupBy(piece => CoordinatorOf(piece.Id)).Select(SendAsync));
         return [.. commits, .. answers.SelectMany(answer => answer)];
+
+        long LimitOf(CopiedPartition led) => areHeld ? led.Start ?? 0 : led.Copied;
     }
 
     // Where the source has other records than the copy, its offsets would skip some.
     private bool IsSound(SourceOffset offset) =>
         _topics[offset.Topic] is var topic
         && topic.PartitionOrNull(offset.Partition) is not null
-        && topic.Mirror![offset.Partition].Stop?.Kind is not (MirrorStopKind.LogCut or MirrorStopKind.TopicRecreated);
+        && cluster.Backend.Parts.Metadata.Image.TopicOrNull(topic.Id)?.Mirror is { } now
+        && !SavepointRules.IsInDoubt(now[offset.Partition]);
 
     private int CoordinatorOf(string group) =>
         cluster.Backend.ShardOf(group) is { } shard

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
@@ -28,6 +29,10 @@ internal sealed class Promotion
     private readonly List<TopicImage> _topics;
     private readonly Findings _warnings = new();
 
+    // What the check has found, for the command.
+    private CopiedEnds? _copied;
+    private (ImmutableArray<KeptTransactions> Kept, long Revision)? _withdrawal;
+
     public Promotion(AdminCall call, ClusterImage image, MirrorImage mirror, PromoteMirror body)
     {
         (_call, _image, _mirror, _body) = (call, image, mirror, body);
@@ -50,23 +55,18 @@ internal sealed class Promotion
 
     private AdminCluster Cluster => _call.Cluster;
 
+    private bool HasSavepoints => MetadataVersions.Of(_image) >= MetadataVersions.MirrorSavepoints;
+
     public async Task<MirrorPromotion> RunAsync()
     {
         if (_topics.Count > 0 || (IsWhole && !_mirror.IsPromoted))
         {
             var waiting = _body.Force ? await ForceAsync() : await CheckAsync();
+            waiting = waiting.Count > 0 ? waiting : await ProposeAsync();
             if (waiting.Count > 0)
             {
                 return new MirrorPromotion(_call.DryRun, Done: false, _names, waiting, Warnings: []);
             }
-
-            await MirrorAudit.ChangeAsync(
-                _call,
-                _mirror.Name,
-                _body.Force ? "ForcePromote" : "Promote",
-                new PromoteMirroredTopics(Guid.NewGuid(), _mirror.Id, [.. _topics.Select(topic => topic.Id)], IsWhole),
-                [new AuditChange("topics", null, IsWhole ? "<all>" : string.Join(',', _topics.Select(t => t.Name)))]
-            );
         }
 
         var unfinished = _call.DryRun ? [] : await FinishAsync();
@@ -82,11 +82,62 @@ internal sealed class Promotion
     private static ApiException Refused(string reason) =>
         ApiException.Of(ErrorCode.PolicyViolation, "", $"{reason} A forced promotion goes on without what is missing.");
 
+    /// <returns>Why the request has to be repeated.</returns>
+    private async Task<List<MirrorFinding>> ProposeAsync()
+    {
+        var command = new PromoteMirroredTopics(Guid.NewGuid(), _mirror.Id, [.. _topics.Select(t => t.Id)], IsWhole)
+        {
+            Ends = HasSavepoints ? [.. _topics.Select(topic => KeyValuePair.Create(topic.Name, EndsOf(topic)))] : [],
+            Kept = _withdrawal?.Kept,
+            SavepointRevision = _withdrawal?.Revision ?? 0,
+        };
+        try
+        {
+            await MirrorAudit.ChangeAsync(
+                _call,
+                _mirror.Name,
+                _body.Force ? "ForcePromote" : "Promote",
+                command,
+                [new AuditChange("topics", null, IsWhole ? "<all>" : string.Join(',', _topics.Select(t => t.Name)))]
+            );
+            return [];
+        }
+        catch (ApiException)
+            when (_withdrawal is { Revision: var decidedOn }
+                && _call.Image is var image
+                && image.Mirrors.GetValueOrDefault(_mirror.Name) is { } now
+                && MirrorSavepoint.RevisionOf(image, now) != decidedOn
+            )
+        {
+            return [new MirrorFinding("savepoint_moved", "The copy has gone on meanwhile.")];
+        }
+    }
+
+    private PromotedTopic EndsOf(TopicImage topic) =>
+        new(
+            topic.Mirror!.SourceTopicId,
+            [.. Enumerable.Range(0, topic.Partitions.Length).Select(p => _copied?.Of(topic.Name, p)?.Copied ?? -1)]
+        );
+
     private async Task<List<MirrorFinding>> ForceAsync()
     {
-        var copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, _call.Aborted);
+        var withdraws = HasSavepoints && !_body.KeepPartialTransactions;
+        var copied = _copied = withdraws
+            ? await CopiedEnds.AskWithProducersAsync(Cluster, _mirror, _call.Aborted)
+            : await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, _call.Aborted);
         PromotionRules.WarnOfForce(_topics, copied, _mirror.Settings.GroupPattern is not null, _warnings);
         PromotionRules.Warn(_topics, copied, _warnings);
+        if (withdraws)
+        {
+            var copying = _mirror.TopicIds.Select(id => _image.TopicsById[id]).Where(t => !t.Mirror!.IsPromoting);
+            var kept = WithdrawalRules.Decide([.. copying], _topics, copied, _warnings);
+            _withdrawal = (kept, MirrorSavepoint.RevisionOf(_image, _mirror));
+        }
+        else
+        {
+            WithdrawalRules.WarnOfKeeping(_topics, copied, _warnings);
+        }
+
         return [];
     }
 
@@ -98,7 +149,7 @@ internal sealed class Promotion
         }
 
         var findings = new Findings();
-        _topics.ForEach(topic => StatusRules.AddStored(topic, findings));
+        PromotionRules.AddUnproven(_topics, findings);
         List<MirrorFinding> waiting = [];
         if (findings.Problems.Count == 0)
         {
@@ -134,16 +185,23 @@ internal sealed class Promotion
         var before = new SourcePositions(await EndsAsync(), await offsets.ReadAsync());
         await Task.Delay(TimeSpan.FromSeconds(_body.QuietSeconds), _call.Parts.Time, aborted);
 
-        // The order matters: the offsets are limited by what is copied, and the source's ends are the last word.
-        var copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, aborted);
+        // The order matters: offsets are written only if the copy has all that the source had after they were read, and
+        // the source's ends are the last word.
         var groups = await offsets.ReadAsync();
-        await (_call.DryRun ? Task.CompletedTask : offsets.WriteAsync(groups));
+        var copied = _copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, aborted);
+        var behind = PromotionRules.WaitingFor(_topics, before, new(await EndsAsync(), groups), copied);
+        await (_call.DryRun || behind.Count > 0 ? Task.CompletedTask : offsets.WriteAsync(groups));
         await source.RefreshAsync(aborted);
         var pending = await PendingAsync(source, findings);
+        var starts = await source.OffsetsAsync(names, ListOffsetsTimestamp.Earliest, aborted);
         var after = new SourcePositions(await EndsAsync(), groups);
         var (own, pattern) = (names.ToHashSet(), TextPattern.ForTopics(_mirror.Settings.TopicPattern)!);
         await source.RequireAgreementAsync(name => own.Contains(name) || (IsWhole && pattern.IsMatch(name)), aborted);
-        var now = (await _call.CurrentImageAsync()).Mirrors.GetValueOrDefault(_mirror.Name);
+        var image = await _call.CurrentImageAsync();
+        PromotionRules.AddUnproven(
+            _topics.Select(t => image.TopicOrNull(t.Id)!).Where(t => t?.Mirror is not null),
+            findings
+        );
         foreach (var problem in ofOffsets.Problems)
         {
             findings.Problem(problem.Reason, problem.Summary);
@@ -153,9 +211,10 @@ internal sealed class Promotion
         PromotionRules.Warn(_topics, copied, _warnings);
         return
         [
-            .. PromotionRules.WaitingFor(_topics, before, after, copied),
+            .. behind.Count > 0 ? behind : PromotionRules.WaitingFor(_topics, before, after, copied),
+            .. PromotionRules.CompareStarts(_topics, starts, copied, findings),
             .. pending,
-            .. PromotionRules.ChangesOf(_mirror, now, IsWhole),
+            .. PromotionRules.ChangesOf(_mirror, image.Mirrors.GetValueOrDefault(_mirror.Name), IsWhole),
             .. pending.Count == 0 ? [] : copied.Check?.Problems.Where(IsAboutThese) ?? [],
         ];
 

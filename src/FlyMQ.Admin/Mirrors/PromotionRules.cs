@@ -40,13 +40,14 @@ internal static class PromotionRules
                     (Index: p, Led: copied.Of(topic.Name, p), End: after.Ends.GetValueOrDefault((topic.Name, p), -1))
                 )
                 // A leader that cannot read the source has not compared its log with it.
-                .Where(p => p.Led?.Copied != p.End || p.Led.Error is not null)
+                .Where(p => p.Led?.Copied != p.End || p.Led.Error is not null || p.Led.IsCompared == false)
                 .ToList();
             if (unequal is [var (index, led, end), ..])
             {
                 var state =
                     led is null ? "has no leader here that answers."
                     : end < 0 ? "is not at the source."
+                    : led.Copied == end && led.Error is null ? "has not been compared with the source yet."
                     : $"is copied up to offset {led.Copied}, and the source ends at {end}. {led.Error}";
                 var summary = $"{StatusRules.Name(topic, index, unequal.Count)} {state}".TrimEnd();
                 findings.Problem("not_copied", summary, topic.Name);
@@ -66,6 +67,60 @@ internal static class PromotionRules
         }
 
         return [.. findings.Problems];
+    }
+
+    /// <summary>What the leaders have stored that no wait can mend. Only a forced promotion goes on with it.</summary>
+    public static void AddUnproven(IEnumerable<TopicImage> topics, Findings findings)
+    {
+        var stored = new Findings();
+        foreach (var topic in topics)
+        {
+            StatusRules.AddStored(topic, stored);
+        }
+
+        foreach (var finding in stored.Problems.Concat(stored.Notes))
+        {
+            findings.Problem(finding.Reason, finding.Summary, finding.Topic);
+        }
+    }
+
+    /// <summary>Compares the first offsets. Records that only the source still has become a problem.</summary>
+    /// <param name="starts">The source's, asked for after the copy's.</param>
+    /// <returns>The topics in which the source's last deletions have yet to follow.</returns>
+    public static List<MirrorFinding> CompareStarts(
+        IEnumerable<TopicImage> topics,
+        Dictionary<(string Topic, int Partition), long> starts,
+        CopiedEnds copied,
+        Findings findings
+    )
+    {
+        var waiting = new Findings();
+        foreach (var topic in topics)
+        {
+            var all = Enumerable
+                .Range(0, topic.Partitions.Length)
+                .Where(p => starts.ContainsKey((topic.Name, p)))
+                .Select(p => (Index: p, Here: copied.Of(topic.Name, p)?.Start, There: starts[(topic.Name, p)]))
+                .ToList();
+            // The start does not follow while the bucket holds records, nor always without topic ids.
+            var follows =
+                topic.Pointers.All(pointer => pointer?.Hold is null) && topic.Mirror!.SourceTopicId != Guid.Empty;
+            if (all.FindAll(p => p.Here > p.There) is [var first, ..] lacking)
+            {
+                var summary =
+                    $"{StatusRules.Name(topic, first.Index, lacking.Count)} begins at offset {first.Here} here, and at "
+                    + $"{first.There} at the source. To copy it anew, delete it here, and name it in mirror retry.";
+                findings.Problem("records_missing", summary, topic.Name);
+            }
+            else if (follows && all.FindAll(p => p.Here < p.There) is [var longer, ..] behind)
+            {
+                var summary =
+                    $"{StatusRules.Name(topic, longer.Index, behind.Count)} still has records that the source has deleted.";
+                waiting.Problem("not_copied", summary, topic.Name);
+            }
+        }
+
+        return [.. waiting.Problems];
     }
 
     /// <summary>Whether the mirror is no longer the one that was checked. It may have taken topics that are not copied yet.</summary>

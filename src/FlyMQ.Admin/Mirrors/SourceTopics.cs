@@ -31,6 +31,11 @@ internal static class SourceTopics
     /// <summary>Kafka tells this asker the end of its log, and a consumer only the high watermark.</summary>
     private const int DebuggingReplica = -2;
 
+    /// <summary>Whether the source has a topic, and no later one of its name. Either side may know no id.</summary>
+    public static bool Lists(this SourceCluster source, string topic, Guid id) =>
+        source.Topics.GetValueOrDefault(topic)?.TopicId is { } listed
+        && (listed == id || listed == Guid.Empty || id == Guid.Empty);
+
     /// <summary>Describes the topics that are wanted and not internal.</summary>
     public static async Task<List<SourceTopic>> DescribeAsync(
         this SourceCluster source,

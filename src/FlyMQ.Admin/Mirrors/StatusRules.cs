@@ -47,7 +47,7 @@ internal static class StatusRules
             topics,
             [.. mirror.Ended.Keys],
             ends.Check?.Groups ?? [],
-            state == "promoted" ? [] : problems,
+            state == "promoted" ? problems.FindAll(problem => problem.Reason == SourceWatch.Reason) : problems,
             [.. findings.Notes, .. ends.Check?.Notes ?? []],
             ends.Check?.AgeMs / 1000.0,
             ends.Missing

@@ -127,7 +127,7 @@ internal sealed class TopicRules(ClusterImage image, MirrorImage mirror, ConfigR
         }
 
         // Without ids a cut log is the only sign of another topic, whose retention must not delete the copy.
-        if (source.Id == Guid.Empty && mark.Partitions.Values.Any(p => p.Stop?.Kind is MirrorStopKind.LogCut))
+        if (source.Id == Guid.Empty && mark.Partitions.Values.Any(SavepointRules.IsInDoubt))
         {
             return;
         }

@@ -1,5 +1,8 @@
+using FlyMQ.Admin.Mirrors;
 using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Partitions;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -11,6 +14,9 @@ internal sealed record MirrorNodeReport(IReadOnlyList<CopiedPartition> Partition
 /// <param name="Stable">Below it no transaction is open.</param>
 /// <param name="SourceEnd">Null until this leader has heard the source, like <paramref name="LagMs"/>.</param>
 /// <param name="Error">Why the last fetch has failed.</param>
+/// <param name="Start">The first offset here. Earlier releases tell neither this nor what follows.</param>
+/// <param name="IsCompared">See <see cref="Broker.Mirroring.MirrorFigures.IsCompared"/>.</param>
+/// <param name="Producers">Only for <see cref="ReportKind.MirroredTransactions"/>.</param>
 internal sealed record CopiedPartition(
     string Topic,
     int Partition,
@@ -18,7 +24,11 @@ internal sealed record CopiedPartition(
     long Stable,
     long? SourceEnd = null,
     long? LagMs = null,
-    string? Error = null
+    string? Error = null,
+    long? Start = null,
+    bool? IsCompared = null,
+    bool? HasTransactions = null,
+    IReadOnlyList<ProducerTail>? Producers = null
 );
 
 /// <summary>A <see cref="Broker.Mirroring.MirrorCheck"/> for another node, which has another clock.</summary>
@@ -32,8 +42,16 @@ internal sealed record CheckReport(
 /// <summary>Collects what this node knows of a mirror.</summary>
 internal static class MirrorReports
 {
+    private const int MostUncopied = 100;
+
     /// <param name="topics">Null for all of the mirror's, and its check.</param>
-    public static MirrorNodeReport Of(AdminBackend backend, string name, IReadOnlyList<string>? topics)
+    /// <param name="readsLogs">Also finds the producers' markers. A partition that cannot be read is left out.</param>
+    public static MirrorNodeReport Of(
+        AdminBackend backend,
+        string name,
+        IReadOnlyList<string>? topics,
+        bool readsLogs = false
+    )
     {
         var image = backend.Parts.Metadata.Image;
         if (!image.Mirrors.TryGetValue(name, out var mirror))
@@ -48,7 +66,10 @@ internal static class MirrorReports
         {
             for (var i = 0; i < topic.Partitions.Length; i++)
             {
-                if (backend.Broker.Partitions.Find(new(topic.Id, i)) is { View: { IsLeader: true } view })
+                if (
+                    backend.Broker.Partitions.Find(new(topic.Id, i)) is { View: { IsLeader: true } view } partition
+                    && TryRead(readsLogs ? partition : null, topic.Mirror!.Savepoint, out var producers)
+                )
                 {
                     var known = figures.GetValueOrDefault(new(topic.Id, i));
                     led.Add(
@@ -59,19 +80,46 @@ internal static class MirrorReports
                             view.LastStableOffset.Value,
                             known?.SourceEnd >= 0 ? known.SourceEnd : null,
                             known?.LagMs >= 0 ? known.LagMs : null,
-                            known?.Error
+                            known?.Error,
+                            view.LogStartOffset.Value,
+                            known?.IsCompared ?? false,
+                            partition.HasTransactions,
+                            producers
                         )
                     );
                 }
             }
         }
 
-        if (topics is not null || backend.Broker.MirrorChecks.Of(mirror.Id) is not { } check)
+        var checks = backend.Broker.MirrorChecks;
+        List<MirrorFinding> written =
+        [
+            .. checks.UncopiedOf(mirror.Id).Take(MostUncopied).Select(t => SourceWatch.FindingOf(t.Topic, t.Records)),
+        ];
+        if (topics is not null || checks.Of(mirror.Id) is not { } check)
         {
-            return new MirrorNodeReport(led);
+            return new MirrorNodeReport(led, topics is null && written.Count > 0 ? new(written, [], []) : null);
         }
 
         long? ageMs = check.AnsweredAt is { } at ? (long)backend.Parts.Time.GetElapsedTime(at).TotalMilliseconds : null;
-        return new MirrorNodeReport(led, new CheckReport(check.Problems, check.Notes, check.Groups, ageMs));
+        return new MirrorNodeReport(
+            led,
+            new CheckReport([.. check.Problems, .. written], check.Notes, check.Groups, ageMs)
+        );
+    }
+
+    private static bool TryRead(Partition? partition, MirrorSavepoint? savepoint, out List<ProducerTail>? producers)
+    {
+        try
+        {
+            producers = partition is { HasTransactions: true } ? ProducerTail.Of(partition, savepoint) : null;
+            return true;
+        }
+        catch (IOException)
+        {
+            // The promotion names the partition as one that has not answered.
+            producers = null;
+            return false;
+        }
     }
 }

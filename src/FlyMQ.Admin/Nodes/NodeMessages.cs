@@ -32,6 +32,9 @@ internal enum ReportKind
 
     /// <summary>Commits a source's offsets, and reports what has become of them.</summary>
     MirroredOffsets = 31,
+
+    /// <summary>Like <see cref="Mirror"/>, with the producers' last markers. It needs metadata.version 36.</summary>
+    MirroredTransactions = 38,
     Adoption = 40,
 }
 

@@ -47,6 +47,10 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Queue: await backend.StoredQueueAsync(request.Group!, request.Queue!, aborted)
             ),
             ReportKind.Mirror => new(Node, Mirror: MirrorReports.Of(backend, request.Mirror!, request.Topics)),
+            ReportKind.MirroredTransactions => new(
+                Node,
+                Mirror: await Task.Run(() => MirrorReports.Of(backend, request.Mirror!, null, readsLogs: true), aborted)
+            ),
             ReportKind.MirroredOffsets => new(
                 Node,
                 Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)

@@ -62,6 +62,7 @@ internal sealed class LedMirror(
                     continue;
                 }
 
+                copy.IsUnproven = known.Warning == MirroredPartition.Unproven;
                 copies.Add(id, copy);
                 if (isActive)
                 {
@@ -89,7 +90,7 @@ internal sealed class LedMirror(
             if (mark.IsPromoting && !mark[copy.Partition.Id.Partition].IsPromoted)
             {
                 isPromoting = true;
-                news = news with { IsPromoted = MirrorAppends.TryFinishPromotion(copy.Partition, copy.Epoch) };
+                news = news with { IsPromoted = TryFinishPromotion(copy, mark.Savepoint) };
             }
 
             if (news != MirroredPartition.Sound)
@@ -165,6 +166,51 @@ internal sealed class LedMirror(
             return _fetchers.GetValueOrDefault(fetcher.Address) != fetcher
                 || (!fetcher.HasWork && _fetchers.Remove(fetcher.Address));
         }
+    }
+
+    private static bool TryFinishPromotion(MirroredCopy copy, MirrorSavepoint? savepoint)
+    {
+        var partition = copy.Partition;
+        // The image may be ahead of the partition, which then still takes batches.
+        if (partition.Mirror is { IsPromoting: false })
+        {
+            return false;
+        }
+
+        if (copy.Withdrawals is null && savepoint?.Kept is not null && partition.HasTransactions)
+        {
+            try
+            {
+                // The last batches can be read only when they are flushed.
+                if (partition.Log.FlushedOffset < partition.Log.EndOffset)
+                {
+                    return false;
+                }
+
+                copy.Withdrawals = WithdrawalsOf(partition, savepoint);
+            }
+            catch (IOException e)
+            {
+                copy.NoteObstacle($"The last transactions here cannot be read: {e.Message}");
+                return false;
+            }
+        }
+
+        return MirrorAppends.TryFinishPromotion(partition, copy.Epoch, copy.Withdrawals);
+    }
+
+    private static List<Withdrawal> WithdrawalsOf(Partition partition, MirrorSavepoint savepoint)
+    {
+        var saved = savepoint[partition.Id.Partition];
+        var lines = savepoint.Kept!.Value.ToDictionary(one => one.ProducerId, one => one.UpTo);
+        return CopiedTransactions.Withdrawals(
+            CopiedTransactions.From(partition.Log, new Offset(saved.Stable)),
+            stays: transaction =>
+                transaction.Marker?.Value < saved.End
+                || !new MarkerTime(transaction.Epoch, transaction.TimestampMs).IsAfter(
+                    lines.GetValueOrDefault(transaction.ProducerId, MarkerTime.None)
+                )
+        );
     }
 
     private static void Interrupt(MirroredCopy copy)

@@ -23,10 +23,20 @@ internal sealed record MirrorCheck(
 internal sealed class MirrorChecks
 {
     private ImmutableDictionary<Guid, MirrorCheck> _byMirror = [];
+    private ImmutableDictionary<Guid, IReadOnlyList<(string Topic, long Records)>> _uncopied = [];
 
     public bool IsAnyFailing => Volatile.Read(ref _byMirror).Any(static mirror => mirror.Value.IsFailing);
 
     public MirrorCheck? Of(Guid mirror) => Volatile.Read(ref _byMirror).GetValueOrDefault(mirror);
+
+    /// <summary>The records that a mirror's source has in promoted topics, and this cluster lacks.</summary>
+    public IReadOnlyList<(string Topic, long Records)> UncopiedOf(Guid mirror) =>
+        Volatile.Read(ref _uncopied).GetValueOrDefault(mirror) ?? [];
+
+    public void SetUncopied(Guid mirror, IReadOnlyList<(string Topic, long Records)> topics) =>
+        ImmutableInterlocked.Update(ref _uncopied, all =>
+            topics.Count == 0 ? all.Remove(mirror) : all.SetItem(mirror, topics)
+        );
 
     /// <param name="check">Null to forget it.</param>
     public void Set(Guid mirror, MirrorCheck? check) =>

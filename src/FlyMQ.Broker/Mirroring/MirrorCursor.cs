@@ -169,6 +169,11 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     /// <returns>True while something is left to do.</returns>
     public bool FollowStart()
     {
+        if (copy.IsUnproven)
+        {
+            return false;
+        }
+
         if (!_followsStart || _deletion is { IsCompleted: false })
         {
             return _followsStart;

@@ -1,5 +1,6 @@
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Mirroring;
@@ -23,6 +24,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
 
     private readonly Lock _gate = new();
     private volatile MirrorCursor? _cursor;
+    private volatile bool _isStoredAsUnproven;
     private MirroredPartition _news = MirroredPartition.Sound;
     private (MirrorStop Stop, int Count, long SinceMs)? _suspicion;
     private string? _error;
@@ -55,6 +57,16 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
 
     /// <summary>The stop and the warning that the quorum does not have yet.</summary>
     public MirroredPartition News => Volatile.Read(ref _news);
+
+    /// <summary>The copy has gone on without a proof, and no operator has accepted that yet.</summary>
+    public bool IsUnproven
+    {
+        get => News.Warning == MirroredPartition.Unproven || _isStoredAsUnproven;
+        set => _isStoredAsUnproven = value;
+    }
+
+    /// <summary>What its promotion withdraws, once that is read. Only for the caller of <see cref="LedMirror.Follow"/>.</summary>
+    public List<Withdrawal>? Withdrawals { get; set; }
 
     public bool HasFailed => Volatile.Read(ref _retryMs) > 0;
 
@@ -277,7 +289,10 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
                 : Math.Max(0, nowMs - sinceMs);
             var isStuck = _cursor is null && view.HighWatermark < view.EndOffset;
             var error = _error ?? (isStuck ? "Too few replicas here have the records that were copied last." : null);
-            return new MirrorFigures(partition.Id, view.HighWatermark.Value, _sourceEnd, lagMs, error);
+            return new MirrorFigures(partition.Id, view.HighWatermark.Value, _sourceEnd, lagMs, error)
+            {
+                IsCompared = _cursor?.CompleteAtMs >= 0 && _news == MirroredPartition.Sound,
+            };
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed class SavepointSteps(
             let view = partition.View
             where view.IsLeader && view.HighWatermark >= view.EpochStartOffset
             // A restored mirror copies its open transactions again, so they must not count as aborted.
-            let end = partition.Mirror is null ? view.HighWatermark : view.LastStableOffset
+            let end = partition.Mirror is null ? view.HighWatermark : partition.DecidedBelow(view)
             select new SavedEnd(partition.Id, view.LeaderEpoch, end)
             {
                 UploadsLate = partition.Remote is TieredLog { Config: var config }

@@ -537,7 +537,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         };
         _tiers?.Configure(partition, topic, config);
         // Only now, because the partition says whether retention applies.
-        log.Config = TopicConfigMapping.LogConfigOf(config, topic.IsInternal);
+        log.Config = TopicConfigMapping.LogConfigOf(config, topic);
         _throttled.Configure(partition, config);
         _partitions.Add(partition);
         FollowLeader(partition, topic.Partitions[log.Id.Partition]);
@@ -598,7 +598,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         var config = _configs.TopicConfig(_image, topic);
         var isInternal = topic?.IsInternal ?? false;
         var rules = TopicConfigMapping.RulesOf(config, isInternal);
-        var ofLog = TopicConfigMapping.LogConfigOf(config, isInternal);
+        var ofLog = TopicConfigMapping.LogConfigOf(config, topic);
         foreach (var partition in partitions)
         {
             if (topic is not null)
@@ -613,7 +613,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
         }
     }
 
-    private LogConfig LogConfigOf(TopicImage topic) => TopicConfigMapping.LogConfigOf(_configs.TopicConfig(_image, topic), topic.IsInternal);
+    private LogConfig LogConfigOf(TopicImage topic) => TopicConfigMapping.LogConfigOf(_configs.TopicConfig(_image, topic), topic);
 
     private void Delete(TopicImage topic, long version)
     {

@@ -10,7 +10,12 @@ internal static class ReplicaAssignments
 {
     /// <returns>Null unless a mirror writes the partition.</returns>
     public static MirrorMark? MirrorMarkOf(TopicImage topic, int partition) =>
-        topic.Mirror is { } mark && !mark[partition].IsPromoted ? new MirrorMark(mark.Mirror, mark.IsPromoting) : null;
+        topic.Mirror is { } mark && !mark[partition].IsPromoted
+            ? new MirrorMark(mark.Mirror, mark.IsPromoting)
+            {
+                UnsavedFrom = mark.Savepoint is { } saved ? new(saved[partition].Stable) : null,
+            }
+            : null;
 
     /// <param name="balancesLeaders">The controller gives preferred replicas their leaderships back.</param>
     public static ReplicaAssignment Of(int nodeId, ClusterImage image, PartitionImage state, bool balancesLeaders) =>

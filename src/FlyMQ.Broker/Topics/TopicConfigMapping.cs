@@ -16,9 +16,13 @@ public static class TopicConfigMapping
     /// <remarks>Nor does it delete from a log with other replicas, whose leader decides that, or from a tiered one, whose records may wait for their upload.</remarks>
     public static LogConfig OfFoundLog(ConfigResolver configs, ClusterImage image, TopicIdPartition id)
     {
-        var config = image.TopicOrNull(id.TopicId) is { } topic ? LogConfigOf(configs.TopicConfig(image, topic), topic.IsInternal) : LogConfig.Default;
+        var config = image.TopicOrNull(id.TopicId) is { } topic ? LogConfigOf(configs.TopicConfig(image, topic), topic) : LogConfig.Default;
         return image.PartitionOrNull(id) is { Replicas.Length: 1 } && image.TopicOrNull(id.TopicId)!.Pointers.IsEmpty ? config : config with { Delete = false };
     }
+
+    /// <summary>A mirror's copy has no retention of its own. Its start follows the source's, which may have kept more.</summary>
+    public static LogConfig LogConfigOf(TopicConfig config, TopicImage? topic) =>
+        LogConfigOf(topic?.Mirror is null ? config : config with { RetentionMs = -1, RetentionBytes = -1 }, topic?.IsInternal ?? false);
 
     public static LogConfig LogConfigOf(TopicConfig config, bool isInternal) => new()
     {

@@ -122,6 +122,7 @@ internal sealed class LedShard : ITransactionListener, IShardOwner
         {
             RaisesEpoch = state.RaisedEpoch,
             Number = state.Number,
+            DecidedAtMs = state.UpdatedMs,
         };
         try
         {

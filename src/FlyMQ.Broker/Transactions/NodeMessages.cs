@@ -60,6 +60,11 @@ internal static class NodeMessages
             writer.Write(marker.RaisesEpoch);
             writer.Write(marker.Number!.Value);
             Write(writer, partitions);
+            // Earlier releases pass over it.
+            if (marker.DecidedAtMs is { } decidedAtMs)
+            {
+                writer.Write(decidedAtMs);
+            }
         });
 
     public static (TransactionMarker Marker, List<(string Topic, int Partition)> Partitions) DecodeMarker(
@@ -77,7 +82,9 @@ internal static class NodeMessages
             RaisesEpoch = reader.ReadBoolean(),
             Number = reader.ReadInt64(),
         };
-        return (marker, ReadPartitions(reader));
+        var partitions = ReadPartitions(reader);
+        var hasTime = reader.BaseStream.Position < bytes.Length;
+        return (hasTime ? marker with { DecidedAtMs = reader.ReadInt64() } : marker, partitions);
     }
 
     public static byte[] Encode(ErrorCode[] errors) =>

@@ -17,6 +17,11 @@ internal static class PromoteCommand
         "Does without the source. Shows what may be missing, and asks."
     );
 
+    private static readonly Option<bool> KeepPartial = Inputs.Flag(
+        "--keep-partial-transactions",
+        "With --force: keeps all committed transactions, also those that may not be whole here."
+    );
+
     private static readonly Option<long?> Quiet = Inputs.Number(
             "--quiet-seconds",
             "For how long the source's topics and groups must stand still; 2 by default.",
@@ -29,14 +34,18 @@ internal static class PromoteCommand
         new(
             "promote",
             "Waits until the source stands still and all is copied, and makes the topics writable. It cannot be undone.",
-            [MirrorCommands.Name, Topics, Force, Quiet, Timeout, Inputs.DryRun, Inputs.Yes],
+            [MirrorCommands.Name, Topics, Force, KeepPartial, Quiet, Timeout, Inputs.DryRun, Inputs.Yes],
             RunAsync
         );
 
     private static async Task RunAsync(Invocation run)
     {
         var body = new PromoteMirror(run.All(Topics) is [_, ..] topics ? topics : null, run.Get(Force));
-        body = body with { QuietSeconds = (int)(run.Get(Quiet) ?? body.QuietSeconds) };
+        body = body with
+        {
+            QuietSeconds = (int)(run.Get(Quiet) ?? body.QuietSeconds),
+            KeepPartialTransactions = run.Get(KeepPartial),
+        };
         if (run.Get(Inputs.DryRun))
         {
             Show(run, await SendAsync(run, body, isDryRun: true));

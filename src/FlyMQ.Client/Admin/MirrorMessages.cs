@@ -171,8 +171,14 @@ internal sealed record MirroredPartitionInfo(
 /// <param name="Topics">Null for all.</param>
 /// <param name="Force">Does not ask the source, and does not wait for it.</param>
 /// <param name="QuietSeconds">For how long the source's ends and its groups' offsets must stand still: 0 to 20.</param>
+/// <param name="KeepPartialTransactions">A forced promotion keeps all committed transactions, also those that may not be whole.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record PromoteMirror(IReadOnlyList<string>? Topics = null, bool Force = false, int QuietSeconds = 2);
+internal sealed record PromoteMirror(
+    IReadOnlyList<string>? Topics = null,
+    bool Force = false,
+    int QuietSeconds = 2,
+    bool KeepPartialTransactions = false
+);
 
 /// <param name="Done">True if all the topics are writable. In a dry run: if nothing is in the way.</param>
 /// <param name="Topics">Those that the request is about.</param>

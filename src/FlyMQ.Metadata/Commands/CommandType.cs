@@ -56,4 +56,5 @@ internal enum CommandType
     NoteInheritedConfigs = 86,
     ChangeRetentionHolds = 87,
     CloseTopics = 88,
+    SaveMirroredTopics = 100,
 }

@@ -42,9 +42,14 @@ internal static class MirrorCodec
             w.Text(ended.Key);
             w.Int((int)ended.Value);
         });
-        if (!mirror.Acls.IsEmpty)
+        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty)
         {
             writer.List(mirror.Acls, Structures.Acl);
+        }
+
+        if (!mirror.Promoted.IsEmpty)
+        {
+            writer.List(mirror.Promoted, PromotedTopic.Write);
         }
     }
 
@@ -58,6 +63,7 @@ internal static class MirrorCodec
                 .List(static (ref MetadataReader r) => KeyValuePair.Create(r.Text(), (MirrorEnd)r.Int32()))
                 .ToImmutableSortedDictionary(StringComparer.Ordinal),
             Acls = [.. reader.List(Structures.ReadAcl)],
+            Promoted = reader.List(PromotedTopic.Read).ToImmutableSortedDictionary(StringComparer.Ordinal),
         };
 
     public static void Write(MetadataWriter writer, MirroredTopic topic)
@@ -71,6 +77,10 @@ internal static class MirrorCodec
             w.Int(partition.Key);
             Write(w, partition.Value);
         });
+        if (topic.Savepoint is { } savepoint)
+        {
+            writer.Struct(savepoint, MirrorSavepoint.Write);
+        }
     }
 
     public static MirroredTopic ReadTopic(ref MetadataReader reader) =>
@@ -80,6 +90,7 @@ internal static class MirrorCodec
             Partitions = reader
                 .List(static (ref MetadataReader r) => KeyValuePair.Create(r.Int32(), ReadPartition(ref r)))
                 .ToImmutableSortedDictionary(),
+            Savepoint = reader.AtEnd ? null : reader.Struct(MirrorSavepoint.Read),
         };
 
     public static void Write(MetadataWriter writer, MirroredPartition partition)

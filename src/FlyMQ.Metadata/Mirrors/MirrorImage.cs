@@ -27,8 +27,13 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     /// <summary>The access rules that it has created. Only these go when the source no longer has them.</summary>
     public ImmutableSortedSet<AclRule> Acls { get; init; } = [];
 
+    /// <summary>Where the copies of promoted topics have ended, by name. The source should get no further.</summary>
+    public ImmutableSortedDictionary<string, PromotedTopic> Promoted { get; init; } =
+        ImmutableSortedDictionary.Create<string, PromotedTopic>(StringComparer.Ordinal);
+
     /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
-    public long Bytes => Overhead + Settings.Bytes + ((long)Ended.Count * BytesOfEndedTopic);
+    public long Bytes =>
+        Overhead + Settings.Bytes + ((long)Ended.Count * BytesOfEndedTopic) + Promoted.Values.Sum(topic => topic.Bytes);
 
     public MirrorImage Without(TopicImage topic, MirrorEnd end) =>
         this with

@@ -15,6 +15,9 @@ internal sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long Sin
     public ImmutableSortedDictionary<int, MirroredPartition> Partitions { get; init; } =
         ImmutableSortedDictionary<int, MirroredPartition>.Empty;
 
+    /// <summary>Null until the controller has made one, and during a promotion that withdraws nothing.</summary>
+    public MirrorSavepoint? Savepoint { get; init; }
+
     public MirroredPartition this[int partition] => Partitions.GetValueOrDefault(partition, MirroredPartition.Sound);
 }
 

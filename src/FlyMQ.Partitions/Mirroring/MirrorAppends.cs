@@ -83,8 +83,9 @@ internal static class MirrorAppends
     }
 
     /// <summary>Aborts the source's open transactions in a partition that is no longer copied.</summary>
+    /// <param name="withdrawals">Are appended too, unless the log has them. Null if the promotion withdraws nothing here.</param>
     /// <returns>True if this node leads it in the epoch, none is open, and the whole log is committed.</returns>
-    public static bool TryFinishPromotion(Partition partition, LeaderEpoch epoch)
+    public static bool TryFinishPromotion(Partition partition, LeaderEpoch epoch, List<Withdrawal>? withdrawals)
     {
         bool isDone;
         lock (partition.Gate)
@@ -94,7 +95,8 @@ internal static class MirrorAppends
                 return false;
             }
 
-            isDone = TryAbortOpen(partition, epoch);
+            isDone =
+                TryAbortOpen(partition, epoch) && (withdrawals is null || TryWithdraw(partition, epoch, withdrawals));
             partition.PublishChange();
             isDone &= partition.View.HighWatermark == partition.Log.EndOffset;
         }
@@ -116,15 +118,32 @@ internal static class MirrorAppends
         }
 
         var nowMs = partition.NowMs();
-        return producers
-            .AbortsOfMirrored()
-            .TrueForAll(abort =>
-            {
-                var batch = abort.ToBatch(nowMs);
-                RecordBatchHeader.Stamp(batch, partition.Log.EndOffset, epoch);
-                // Readers wait for the marker, so a full disk takes it too.
-                return Store(partition, epoch, batch, nowMs, diskWasFull: false) == CopyFault.None;
-            });
+        return producers.AbortsOfMirrored().TrueForAll(abort => TryMark(partition, epoch, abort.ToBatch(nowMs), nowMs));
+    }
+
+    private static bool TryWithdraw(Partition partition, LeaderEpoch epoch, List<Withdrawal> withdrawals)
+    {
+        var known = partition.ProducerKeeper.States!.Transactions?.Aborted.Withdrawn ?? [];
+        var nowMs = partition.NowMs();
+        var areStored = withdrawals
+            .Where(run => run.Last >= partition.Log.StartOffset)
+            .ExceptBy(known.Select(run => run.LastOffset), run => run.Last)
+            .All(run => TryMark(partition, epoch, run.ToBatch(nowMs), nowMs));
+        // A follower may hold further commit markers, and lead next. It has cut them off once it has a batch of this epoch.
+        var end = partition.Log.EndOffset;
+        return areStored
+            && (
+                !partition.IsReplicated
+                || partition.Log.LatestEpoch == epoch
+                || TryMark(partition, epoch, BridgeTo(end + 1, end), nowMs)
+            );
+    }
+
+    private static bool TryMark(Partition partition, LeaderEpoch epoch, byte[] marker, long nowMs)
+    {
+        RecordBatchHeader.Stamp(marker, partition.Log.EndOffset, epoch);
+        // Readers wait for the marker, so a full disk takes it too.
+        return Store(partition, epoch, marker, nowMs, diskWasFull: false) == CopyFault.None;
     }
 
     private static CopyFault RefusalOf(in RecordBatchHeader batch, ProducerStates producers) =>

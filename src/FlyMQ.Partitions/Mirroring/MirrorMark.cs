@@ -1,4 +1,5 @@
 using FlyMQ.Protocol;
+using FlyMQ.Records;
 
 namespace FlyMQ.Partitions.Mirroring;
 
@@ -6,6 +7,9 @@ namespace FlyMQ.Partitions.Mirroring;
 /// <param name="IsPromoting">Nothing is copied any more, and producers wait for the abort markers.</param>
 internal sealed record MirrorMark(string Mirror, bool IsPromoting)
 {
+    /// <summary>A forced promotion may withdraw the transactions from here on. Null if it would withdraw none.</summary>
+    public Offset? UnsavedFrom { get; init; }
+
     /// <summary>Clients give up after the first of these errors, and try again after the second.</summary>
     public (ErrorCode Error, string Message) Refusal =>
         IsPromoting

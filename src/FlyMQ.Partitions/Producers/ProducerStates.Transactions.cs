@@ -219,6 +219,7 @@ internal sealed partial class ProducerStates
         if (marker is { } end)
         {
             (Transactions ??= new TransactionIndex()).End(batch.ProducerId, baseOffset, end.Aborts);
+            Transactions.Withdraw(end.Withdraws);
         }
         else if (TransactionIndex.IsData(batch))
         {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Files;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Logs;
@@ -12,6 +13,9 @@ internal readonly record struct StoredMarker(bool Aborts, int CoordinatorEpoch)
     /// <summary>A marker of which the log has only the header. It has none of the transaction's records then.</summary>
     private static readonly StoredMarker Gone = new(Aborts: false, CoordinatorEpoch: -1);
 
+    /// <summary>The committed transactions that it aborts too; null for an ordinary marker.</summary>
+    public Withdrawal? Withdraws { get; init; }
+
     /// <returns>Null if the batch is no marker.</returns>
     public static StoredMarker? Of(in ReadOnlySequence<byte> batch, in RecordBatchHeader header)
     {
@@ -23,6 +27,9 @@ internal readonly record struct StoredMarker(bool Aborts, int CoordinatorEpoch)
         var bytes = batch.IsSingleSegment ? batch.First : batch.ToArray();
         return ControlRecord.TryReadMarker(bytes, header, out var commits, out var coordinatorEpoch)
             ? new StoredMarker(!commits, coordinatorEpoch)
+            {
+                Withdraws = commits ? null : Withdrawal.Of(bytes.Span, header),
+            }
             : Gone;
     }
 

@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -20,7 +21,8 @@ internal sealed class TransactionIndex
     // The kinds of entries that it adds to a snapshot. They stand in the place of a sequence, which is never below -1.
     private const int AbortedEntry = -2,
         SkippedEntry = -3,
-        OpenSpanEntry = -4;
+        OpenSpanEntry = -4,
+        WithdrawnEntry = -6;
 
     private readonly Dictionary<long, Open> _open = new(SeededComparer<long>.Instance);
 
@@ -37,7 +39,8 @@ internal sealed class TransactionIndex
 
     public AbortedTransactions Aborted { get; private set; } = AbortedTransactions.None;
 
-    public int SnapshotEntries => Aborted.Indexes.Length + Aborted.Recent.Length + Skipped.All.Count + _openSpans;
+    public int SnapshotEntries =>
+        Aborted.Indexes.Length + Aborted.Recent.Length + Aborted.Withdrawn.Count + Skipped.All.Count + _openSpans;
 
     public IEnumerable<Open> AllOpen => _open.Values;
 
@@ -83,6 +86,15 @@ internal sealed class TransactionIndex
         foreach (var span in open.Spans.All)
         {
             Skipped.Add(span);
+        }
+    }
+
+    /// <summary>Notes what a marker withdraws, if anything.</summary>
+    public void Withdraw(Withdrawal? withdrawal)
+    {
+        if (withdrawal is { } run)
+        {
+            Aborted = Aborted.WithWithdrawn(new AbortedTransaction(run.ProducerId, run.First, run.Last, run.First));
         }
     }
 
@@ -137,6 +149,7 @@ internal sealed class TransactionIndex
             if (StoredMarker.Of(batch) is { } marker)
             {
                 rebuilt.End(header.ProducerId, header.BaseOffset, marker.Aborts);
+                rebuilt.Withdraw(marker.Withdraws);
                 _ = rebuilt.LastStableOffset(header.NextOffset);
                 rebuilt.WriteAbortedIfMany(folder, settled);
             }
@@ -170,6 +183,9 @@ internal sealed class TransactionIndex
             snapshot.Add(Entry(AbortedEntry, aborted.ProducerId, first, last, aborted.LastStableOffset.Value));
         }
 
+        snapshot.AddRange(
+            Aborted.Withdrawn.Select(run => Entry(WithdrawnEntry, run.ProducerId, run.FirstOffset, run.LastOffset, 0))
+        );
         snapshot.AddRange(Skipped.All.Select(span => Entry(SkippedEntry, -1, span.From, span.To, span.Count)));
         foreach (var open in _open.Values)
         {
@@ -191,6 +207,9 @@ internal sealed class TransactionIndex
                 break;
             case AbortIndex.SnapshotEntry:
                 Add(new AbortIndex(folder!, first, last, number));
+                break;
+            case WithdrawnEntry:
+                Withdraw(new Withdrawal(entry.ProducerId, entry.ProducerEpoch, first, last));
                 break;
             case SkippedEntry:
                 Skipped.Add(new OffsetSpan(first, last, number));

@@ -19,6 +19,9 @@ public readonly record struct CleaningLimits(Offset LastStableOffset, Offset Hig
     /// </summary>
     public bool KeepsTransactions { get; init; }
 
+    /// <summary>Transactions that are aborted in spite of their commit markers; null without any.</summary>
+    internal IReadOnlyList<AbortedTransaction>? Withdrawn { get; init; }
+
     /// <summary>The log gets no pass. Its last segment is still closed for <c>max.compaction.lag.ms</c>.</summary>
     internal bool IsCleanedInBucket { get; init; }
 }

@@ -44,7 +44,10 @@ internal sealed class CleaningPass(
             from => TransactionMarkers.Scan(log.State, from, limits.HighWatermark),
             options.MaxTransactions,
             HasLostMarker
-        );
+        )
+        {
+            Withdrawn = limits.Withdrawn is { } withdrawn ? TransactionOutcomes.Of(withdrawn) : null,
+        };
         Offset upTo;
         using (transactions)
         {

@@ -23,6 +23,9 @@ internal sealed class TransactionOutcomes(
     private Offset _fullAt = new(long.MaxValue);
     private int _remembered;
 
+    /// <summary>Has the transactions that are aborted in spite of their commit markers.</summary>
+    public TransactionOutcomes? Withdrawn { get; init; }
+
     /// <summary>For batches whose transactions are all decided. Only <see cref="IsAborted"/> may be asked.</summary>
     /// <param name="aborted">In the order of their markers.</param>
     public static TransactionOutcomes Of(IEnumerable<AbortedTransaction> aborted)
@@ -63,6 +66,11 @@ internal sealed class TransactionOutcomes(
     /// <summary>Right for the batches that were decided, and false for those before the first.</summary>
     public bool IsAborted(in RecordBatchHeader batch)
     {
+        if (Withdrawn?.IsAborted(batch) == true)
+        {
+            return true;
+        }
+
         if (!batch.IsTransactional || !_aborted.TryGetValue(batch.ProducerId, out var ranges))
         {
             return false;

@@ -75,7 +75,8 @@ internal sealed class LedBackup(TieredLog log, LeaderEpoch epoch)
     // A mirror's open transaction lasts as long as the mirror is paused, and the source has its records. A closed partition
     // has acknowledged all that it ever will only at its end, and once it does refuse records.
     private Offset? GoalOrNull(BackupState state, ReadView view) =>
-        log.Partition.Mirror is not null && view.HighWatermark >= view.EpochStartOffset ? view.LastStableOffset
+        log.Partition.Mirror is not null && view.HighWatermark >= view.EpochStartOffset
+            ? log.Partition.DecidedBelow(view)
         : !state.IsClosed ? Offset.Max(view.HighWatermark, view.EpochStartOffset)
         : view.Tier?.Bounds.ClosedAt == state.ClosedAt ? log.Partition.Log.EndOffset
         : null;

@@ -246,7 +246,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 
     private Offset DueUpTo(ReadView view, Offset eligible, bool isUrgent) =>
         log.Config.IsCopyDisabled || Partition.Log.FenceReason is not null ? Offset.Zero
-        : isUrgent ? view.LastStableOffset
+        : isUrgent ? Partition.DecidedBelow(view)
         : !log.Config.Uploads ? Offset.Zero
         : log.LagMs >= _parts.Options.MaxLagMs ? eligible
         : Offset.Min(eligible, Partition.Log.ClosedBelow);
@@ -260,14 +260,14 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
             || Partition.Log.Config.Compaction?.MaxLagMs < long.MaxValue
         )
         {
-            return view.LastStableOffset;
+            return Partition.DecidedBelow(view);
         }
 
         try
         {
             var (ms, bytes) = config.CopyLag;
             return Offset.Min(
-                view.LastStableOffset,
+                Partition.DecidedBelow(view),
                 Partition.Log.AgedBelow(NextOf(view), ms, bytes, Partition.NowMs())
             );
         }
@@ -275,7 +275,7 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
         {
             // An early upload does no harm.
             _parts.Events.Failed(TierWork.Upload, e, Partition);
-            return view.LastStableOffset;
+            return Partition.DecidedBelow(view);
         }
     }
 }

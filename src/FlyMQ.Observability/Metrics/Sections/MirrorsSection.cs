@@ -46,8 +46,14 @@ internal sealed class MirrorsSection(KafkaBroker broker) : IMetricsSection
         "1 while the mirror is paused",
         "mirror"
     );
+    private static readonly MetricFamily Uncopied = new(
+        "flymq_mirror_uncopied_records",
+        MetricType.Gauge,
+        "On the controller: records that the source has in promoted topics, beyond what was copied",
+        "mirror"
+    );
 
-    public IReadOnlyList<MetricFamily> Families => [LagRecords, LagSeconds, Bytes, Stopped, Problems, Paused];
+    public IReadOnlyList<MetricFamily> Families => [LagRecords, LagSeconds, Bytes, Stopped, Problems, Paused, Uncopied];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
@@ -86,6 +92,7 @@ internal sealed class MirrorsSection(KafkaBroker broker) : IMetricsSection
                     + (broker.MirrorChecks.Of(mirror.Id)?.ProblemCount ?? 0)
         );
         ByMirror(Paused, mirror => mirror.Settings.IsPaused ? 1 : 0);
+        ByMirror(Uncopied, mirror => broker.MirrorChecks.UncopiedOf(mirror.Id).Sum(topic => topic.Records));
 
         void ByMirror(MetricFamily family, Func<MirrorImage, long> value)
         {

@@ -17,7 +17,12 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
     // The records outside transactions, and those with a commit marker.
     private readonly SortedDictionary<long, KeyedRecord> _committed = [];
     private readonly Dictionary<long, Offset> _decidedAt = [];
+    private readonly HashSet<long> _transactional = [];
     private bool _hasEnded;
+    private bool _isWithdrawn;
+
+    /// <summary>The promotion withdraws the transactions whose commit markers lie at or beyond it.</summary>
+    public Offset? WithdrawnFrom { get; set; }
 
     /// <summary>The source's batch that was entered last.</summary>
     public SourceBatch? Last { get; private set; }
@@ -38,6 +43,11 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
         {
             EnterCopy(node, original);
         }
+        else if (header.IsControl && Withdrawal.Of(bytes.Span, header) is { } run)
+        {
+            Assert.True(run.Last >= WithdrawnFrom, "A transaction below the savepoint is withdrawn.");
+            _hasEnded = true;
+        }
         else if (header.IsControl && Mark is not { IsPromoting: false } && _open.ContainsKey(header.ProducerId))
         {
             Assert.False(KeyedHistory.Commits(bytes, header), "A promotion has committed a transaction.");
@@ -51,6 +61,11 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
 
         _world.Count(header.RecordCount == 0 ? Happening.Bridge : Happening.Copy);
         NoteRecords(bytes, header);
+        if (header is { IsTransactional: true, IsControl: false })
+        {
+            _transactional.UnionWith(KeyedRecord.AllOf(bytes, header).Select(record => record.Offset));
+        }
+
         return new Batch
         {
             ProducerId = header.ProducerId,
@@ -60,6 +75,13 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
             CreatedAtMs = Math.Min(header.MaxTimestamp - World.StartUnixMs, _world.NowMs),
             Bytes = bytes.ToArray(),
         };
+    }
+
+    /// <summary>All replicas have the promotion's markers. Until now each could show a withdrawn record, or not.</summary>
+    public void EndWithdrawal()
+    {
+        _committed.Values.Where(IsInDoubt).ToList().ForEach(record => _committed.Remove(record.Offset));
+        _isWithdrawn = true;
     }
 
     /// <summary>A batch of the cluster's own producers follows.</summary>
@@ -142,9 +164,8 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
             ledger.Fail($"Uncommitted: node {process.Machine} shows {wrong}.");
         }
 
-        var due = IsCompacted
-            ? _committed.Values.GroupBy(record => record.Key, (_, all) => all.Last())
-            : _committed.Values;
+        var staying = _committed.Values.Where(record => !IsInDoubt(record));
+        var due = IsCompacted ? staying.GroupBy(record => record.Key, (_, all) => all.Last()) : staying;
         var isReadable = (KeyedRecord r) =>
             r.Offset >= start.Value
             && r.Offset < view.LastStableOffset.Value
@@ -165,7 +186,7 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
     {
         var shown = Visible(batches, aborted).ToHashSet();
         var decided = Visible(batches, []).Except(_open.Values.SelectMany(open => open));
-        foreach (var record in decided.Where(record => record.Offset >= from.Value))
+        foreach (var record in decided.Where(record => record.Offset >= from.Value && !IsInDoubt(record)))
         {
             if (shown.Contains(record) != _committed.ContainsKey(record.Offset))
             {
@@ -205,6 +226,12 @@ internal sealed class CopiedHistory(SimulatedCluster cluster, Ledger ledger, Sou
         RecordBatchHeader.WriteWithCrc(expected, header with { ProducerId = id });
         return bytes.Span[16..].SequenceEqual(expected.AsSpan(16));
     }
+
+    private bool IsInDoubt(KeyedRecord record) =>
+        !_isWithdrawn
+        && _transactional.Contains(record.Offset)
+        && _decidedAt.TryGetValue(record.Offset, out var marker)
+        && marker >= WithdrawnFrom;
 
     private void EnterCopy(int node, SourceBatch batch)
     {

@@ -44,6 +44,14 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         repeat(4000, _source.EvictSessions);
         repeat(_world.Any(2000, 100_000), () => Update(isPaused: _world.Chance(0.3), _world.Any(0, 0, 3000)));
         repeat(300, Probe);
+        if (_world.Chance(0.5))
+        {
+            cluster.Quorum.Commit(
+                new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(cluster.Quorum.Topic!.Id, [])])
+            );
+            repeat(_world.Any(500, 5000), Save);
+        }
+
         // A proof needs the last batch on both sides, so only logs that keep it are cut.
         if (cluster.Settings is { RetentionShare: 0, Compaction: null, Tiering: null } && _world.Chance(0.4))
         {
@@ -71,6 +79,7 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         Await(() => Mark is null, "The promotion does not end");
         _world.Run(1000);
         cluster.Recover();
+        Array.ForEach(cluster.Ledgers, ledger => ledger.Copies!.EndWithdrawal());
         foreach (var process in cluster.Processes)
         {
             Array.ForEach(cluster.Ledgers, ledger => ledger.Copies!.CheckCommitted(process));
@@ -115,10 +124,39 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         cluster.Quorum.Commit(new UpdateMirror(_world.NewId(), MirrorId, mirror.Revision, settings));
     }
 
+    /// <summary>Takes what the leaders have as the savepoint. The source's transactions span no partitions.</summary>
+    private void Save()
+    {
+        var topic = cluster.Quorum.Topic!;
+        var moved =
+            from ledger in cluster.Ledgers
+            from process in cluster.Processes
+            where process.Machine == topic.Partitions[ledger.Partition].Leader
+            let view = process.Local.Open[ledger.Partition]?.View
+            where view is { IsLeader: true }
+            select (ledger.Partition, view.LastStableOffset.Value, view.HighWatermark.Value);
+        if (Mark is { IsPromoting: false })
+        {
+            cluster.Quorum.Commit(new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(topic.Id, [.. moved])]));
+        }
+    }
+
     private void Promote()
     {
         Array.ForEach(cluster.Ledgers, ledger => _ = HasStopped(ledger));
-        cluster.Quorum.Commit(new PromoteMirroredTopics(_world.NewId(), MirrorId, [], IsWhole: true));
+        var savepoint = Mark is { IsPromoting: false } mark ? mark.Savepoint : null;
+        foreach (var ledger in savepoint is null ? [] : cluster.Ledgers)
+        {
+            ledger.Copies!.WithdrawnFrom = new Offset(savepoint![ledger.Partition].End);
+        }
+
+        cluster.Quorum.Commit(
+            new PromoteMirroredTopics(_world.NewId(), MirrorId, [], IsWhole: true)
+            {
+                Kept = savepoint is null ? null : [],
+                SavepointRevision = savepoint?.Revision ?? 0,
+            }
+        );
         // The producers' records have no keys.
         Array.ForEach(cluster.Settings.Compaction is null ? cluster.Ledgers : [], ProduceWhenPromoted);
     }
@@ -158,7 +196,7 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
             || (
                 ledger.End == log.End
                 && (log.Batches.Count == 0 || ledger.Copies!.Last == log.Last)
-                && view?.LogStartOffset >= log.Start
+                && (view?.LogStartOffset >= log.Start || Mark?[ledger.Partition].Warning == MirroredPartition.Unproven)
             );
     }
 

@@ -50,6 +50,32 @@ public sealed class PromotionRulesTests
         );
     }
 
+    [Theory]
+    [InlineData(4, "", "")]
+    [InlineData(3, "Partition 1 of orders still has records that the source has deleted.", "")]
+    [InlineData(5, "", "records_missing")]
+    public void The_starts_are_compared_too(long here, string waitsFor, string problem)
+    {
+        var (copied, findings) = (Ends(new CopiedPartition("orders", 1, 9, 9, Start: here)), new Findings());
+
+        var waiting = PromotionRules.CompareStarts([_here["orders"]], new() { [("orders", 1)] = 4 }, copied, findings);
+
+        Assert.Equal(waitsFor, string.Concat(waiting.Select(finding => finding.Summary)));
+        Assert.Equal(problem, string.Concat(findings.Problems.Select(finding => finding.Reason)));
+    }
+
+    [Fact]
+    public void A_promotion_waits_for_a_leader_that_has_not_compared_its_log()
+    {
+        var ends = new SourcePositions(new() { [("orders", 0)] = 5, [("orders", 1)] = 9 }, []);
+        var copied = Ends(new CopiedPartition("orders", 1, 9, 9, IsCompared: false));
+
+        Assert.Equal(
+            "Partition 1 of orders has not been compared with the source yet.",
+            Assert.Single(PromotionRules.WaitingFor([_here["orders"]], ends, ends, copied)).Summary
+        );
+    }
+
     [Fact]
     public void A_whole_promotion_does_not_take_a_topic_that_it_has_not_checked()
     {

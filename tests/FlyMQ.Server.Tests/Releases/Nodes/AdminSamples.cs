@@ -168,6 +168,22 @@ internal static class AdminSamples
         Offsets: [new("billing", [new("orders", Guid.AllBitsSet, 1, 300, "note", 200, 400)])]
     );
 
+    private static readonly NodeReport OfMirroredTransactions = new(
+        2,
+        Mirror: new([
+            new(
+                "orders",
+                1,
+                300,
+                290,
+                Start: 5,
+                IsCompared: true,
+                HasTransactions: true,
+                Producers: [new(7, new(1, 10), [new(2, 20)], new(2, 20), new(2, 30))]
+            ),
+        ])
+    );
+
     private static readonly NodeReport OfMirror = new(
         2,
         Mirror: new(
@@ -212,6 +228,12 @@ internal static class AdminSamples
             ),
             Json($"{Request}-MirroredOffsets", MirroredOffsets, NodeJson.Default.ReportRequest),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
+            Json(
+                $"{Request}-MirroredTransactions",
+                new ReportRequest(ReportKind.MirroredTransactions, Mirror: "old"),
+                NodeJson.Default.ReportRequest
+            ),
+            Json($"{Answer}-MirroredTransactions", OfMirroredTransactions, NodeJson.Default.NodeReport),
             Json(
                 $"{Request}-Adoption",
                 new ReportRequest(ReportKind.Adoption, Catalog: "key"),

@@ -130,6 +130,7 @@ internal static class BrokerSamples
                 bytes => NodeMessages.DecodeVerdict(bytes)
             ),
             Marker("-commit", new TransactionMarker(1000, 3, Commits: true, 5) { Number = 300 }),
+            Marker("-decided", new TransactionMarker(1000, 3, Commits: true, 5) { Number = 300, DecidedAtMs = 400 }),
             Marker("-abort", new TransactionMarker(1000, 3, Commits: false, 5) { Number = 300, RaisesEpoch = true }),
             Of<ErrorCode[]>(
                 NodeApi.WriteMarkers,

@@ -1,0 +1,138 @@
+using System.Net;
+using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tests.Transactions;
+using FlyMQ.Client.Admin;
+using Wire = FlyMQ.Broker.Tests.Running.Client;
+
+namespace FlyMQ.Server.Tests.Admin.Mirrors;
+
+/// <summary>A promotion that ends well has all records of its source, and goes on watching it.</summary>
+[Trait("long", "mirrors")]
+public sealed class PromotionProofTests
+{
+    [Fact]
+    public async Task The_copy_deletes_only_what_the_source_has_deleted_until_it_is_promoted()
+    {
+        await using var both = await TwoBrokers.StartAsync(true, ("storage.retention_check_interval_ms", "20"));
+        var (source, copy) = (both.Source, both.Copy);
+        // The source looks at its retention only every five minutes.
+        await source.CreateAsync("orders", 1, ("retention.ms", "1"), ("segment.ms", "1"));
+        await source.ProduceAsync("orders", 0, "a", "b", "c");
+        await both.MirrorAsync();
+        await both.CopiedAsync(3);
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Paused: true));
+
+        await copy.CreateAsync("witness", 1, ("retention.ms", "1"), ("segment.ms", "1"));
+        await copy.ProduceAsync("witness", 0, "x");
+        await Until.TrueAsync(async () => await StartOfAsync("witness") == 1, "the retention");
+        Assert.Equal(0, await StartOfAsync("orders"));
+
+        await source.Api.ChangeAsync("PATCH topics/orders/configs", """{"configs": {"retention.ms": "-1"}}""");
+        await source.Api.ChangeAsync("POST topics/orders/purge", new PurgeTopic(BeforeOffset: 1));
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Paused: false));
+        await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+        Assert.Equal(["1=b", "2=c"], copy.Read("orders", 0, 2));
+        await copy.Api.ChangeAsync("PATCH topics/orders/configs", """{"configs": {"retention.ms": "1"}}""");
+        await Until.TrueAsync(async () => await StartOfAsync("orders") == 3, "the retention after the promotion");
+
+        async Task<long?> StartOfAsync(string topic) =>
+            (await copy.Api.ListAsync<PartitionInfo>($"topics/{topic}/partitions"))[0].StartOffset;
+    }
+
+    [Fact]
+    public async Task A_log_that_turns_out_unproven_during_the_wait_needs_force_and_gives_no_offsets()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        await source.StopAsync();
+        await source.StartAsync(("storage.cleaner_backoff_ms", "20"));
+        await source.CreateAsync(
+            "prices",
+            1,
+            ("cleanup.policy", "compact"),
+            ("segment.ms", "1"),
+            ("min.cleanable.dirty.ratio", "0")
+        );
+        await WriteAsync();
+        await source.Kafka.CommitAsync("shop", "prices", 1);
+        await both.MirrorAsync();
+        await both.CommittedAsync("shop", 1);
+        await copy.StopAsync();
+        await Until.TrueAsync(
+            async () =>
+            {
+                await WriteAsync();
+                return source.Kafka.Read("prices", 0, 1)[0].Offset > 0;
+            },
+            "the compaction"
+        );
+        await source.Kafka.CommitAsync("shop", "prices", 2);
+        await source.AllowAsync(new AclInfo("User:mirror", "Topic", "prices", "Read") { Permission = "Deny" });
+        await copy.StartAsync();
+
+        var asked = both.PromoteAsync(new PromoteMirror(QuietSeconds: 5));
+        await source.Api.AskAsync<AclChange>("DELETE acls?permission=Deny");
+
+        Assert.Contains("could not be compared", (await Assert.ThrowsAnyAsync<Exception>(() => asked)).Message);
+        await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "log_in_doubt"));
+        Assert.Equal([1], await copy.Kafka.CommittedAsync("shop"));
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Retry: ["prices"]));
+        await both.CommittedAsync("shop", 2);
+        Assert.Empty(await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0)));
+
+        Task WriteAsync() =>
+            source.Kafka.ProduceAsync("prices", [(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "key", "1")]);
+    }
+
+    [Fact]
+    public async Task A_forgotten_producer_is_counted_and_neither_a_marker_nor_a_source_that_is_gone()
+    {
+        (string, string)[] metrics =
+        [
+            ("observability.metrics.enabled", "true"),
+            ("observability.metrics.listen", "127.0.0.1:0"),
+        ];
+        await using var both = await TwoBrokers.StartAsync(true, metrics);
+        var (source, copy) = (both.Source, both.Copy);
+        await Task.WhenAll(source.CreateAsync("orders", 2), source.CreateAsync("payments", 1));
+        await source.ProduceAsync("orders", 0, "a");
+        await using var wire = await Wire.ConnectAsync(
+            new IPEndPoint(IPAddress.Loopback, source.Broker.Listeners[0].Advertised.Port)
+        );
+        var writer = await new WireProducer(wire, "shop", version2: true).InitAsync();
+        await writer.SendAsync("payments", "left open");
+        await both.MirrorAsync();
+        await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        await writer.FinishAsync(commits: false);
+        await copy.ProduceAsync("orders", 0, "here");
+        await source.ProduceAsync("orders", 0, "b", "c");
+        await source.ProduceAsync("orders", 1, "d");
+
+        var status = await both.UntilAsync(s => s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders")));
+        Assert.Equal(
+            ("promoted", "source_still_written"),
+            (status.Mirror.State, Assert.Single(status.Problems).Reason)
+        );
+        Assert.Contains("""flymq_mirror_uncopied_records{mirror="old"} 3""", await copy.MetricsAsync());
+        await copy.StopAsync();
+        await copy.StartAsync(metrics);
+        await both.UntilAsync(s => s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders")));
+        await source.Api.ChangeAsync("DELETE topics/orders");
+        await source.CreateAsync("orders", 1);
+        await source.ProduceAsync("orders", 0, "of", "another", "topic");
+        await both.UntilAsync(s => s.Problems.Count == 0);
+        await source.StopAsync();
+        await copy.StopAsync();
+        await copy.StartAsync(metrics);
+        Assert.Empty((await copy.Api.GetAsync<MirrorStatus>("mirrors/old")).Problems);
+        Assert.Superset(
+            new HashSet<string>
+            {
+                """flymq_mirror_uncopied_records{mirror="old"} 0""",
+                """flymq_mirror_problems{mirror="old"} 0""",
+            },
+            await copy.MetricsAsync()
+        );
+    }
+}
