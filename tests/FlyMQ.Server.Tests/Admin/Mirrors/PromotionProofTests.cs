@@ -28,7 +28,7 @@ public sealed class PromotionProofTests
         Assert.Equal(0, await StartOfAsync("orders"));
 
         await source.Api.ChangeAsync("PATCH topics/orders/configs", """{"configs": {"retention.ms": "-1"}}""");
-        await source.Api.ChangeAsync("POST topics/orders/purge", new PurgeTopic(BeforeOffset: 1));
+        await source.Api.AskAsync<PurgeResult>("POST topics/orders/purge", new PurgeTopic(BeforeOffset: 1));
         await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Paused: false));
         await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
         Assert.Equal(["1=b", "2=c"], copy.Read("orders", 0, 2));
@@ -53,16 +53,19 @@ public sealed class PromotionProofTests
             ("segment.ms", "1"),
             ("min.cleanable.dirty.ratio", "0")
         );
+        // The first batch of a leader epoch leaves its header.
+        await WriteAsync();
         await WriteAsync();
         await source.Kafka.CommitAsync("shop", "prices", 1);
         await both.MirrorAsync();
+        await both.CopiedAsync(2);
         await both.CommittedAsync("shop", 1);
         await copy.StopAsync();
         await Until.TrueAsync(
             async () =>
             {
                 await WriteAsync();
-                return source.Kafka.Read("prices", 0, 1)[0].Offset > 0;
+                return source.Kafka.Read("prices", 0, 1)[0].Offset > 1;
             },
             "the compaction"
         );
