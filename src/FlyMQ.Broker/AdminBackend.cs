@@ -71,6 +71,7 @@ internal sealed class AdminBackend(
         var client = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, caller.Remote)
         {
             AuditedListener = caller.Listener,
+            IsAdminApi = true,
             IsProxy = caller.IsProxy,
             Principal = caller.Principal,
             Access = caller.Access,

@@ -63,7 +63,7 @@ public sealed class DecodingTests(SharedBroker broker)
 
         // Neither form is taken for the bytes of a record.
         (await broker.TryAsync("produce avro -i json", found.GetRawText())).FailedWith(
-            "A record has no field \"decoded_key\""
+            "Read the records without --decode"
         );
         var csv = await broker.RunAsync("consume avro --decode --key bob -o csv");
         (await broker.TryAsync("produce avro -i csv", csv.Output)).FailedWith("The encoding decoded is unknown");

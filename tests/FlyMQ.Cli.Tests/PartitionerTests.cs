@@ -41,6 +41,24 @@ public sealed class PartitionerTests(SharedBroker broker)
         Assert.Equal("", (await broker.RunAsync("produce balances --key anna", "43")).Error);
     }
 
+    [Fact]
+    public async Task A_late_key_is_warned_of_before_it_is_written()
+    {
+        await broker.RunAsync("topics create ledgers --partitions 7 --config cleanup.policy=compact");
+        var home = (await WriteAsync("ledgers", "anna", "42")).Partition.Value;
+        await using var proxy = await EarlierBroker.StartAsync(broker);
+        // The limits, the subjects, the topic and its newest records are asked for. The records get no further.
+        (proxy.HasAllRoutes, proxy.RequestsLeft) = (true, 4);
+
+        var run = await proxy.TryAsync(
+            "produce ledgers --key-separator :",
+            $"{string.Concat(Enumerable.Range(0, 20).Select(i => $"new-{i}:1\n"))}anna:43\n"
+        );
+
+        run.FailedWith($"but has a record in partition {home}.");
+        Assert.Equal([$"anna {home}"], PlacesIn("ledgers"));
+    }
+
     private Task<DeliveryResult<byte[]?, byte[]?>> WriteAsync(string topic, string key, string value) =>
         broker.Producer.ProduceAsync(
             topic,

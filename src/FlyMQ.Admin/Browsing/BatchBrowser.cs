@@ -71,7 +71,7 @@ internal sealed class BatchBrowser(AdminCall call, TopicImage topic, RecordQuery
 
     private async Task<List<PartitionBatches>> RangesAsync()
     {
-        var (ranges, ends) = await new RecordBrowser(call, topic, query).RangesAsync(cursor: null);
+        var (ranges, ends) = await new RecordBrowser(call, topic, query).RangesAsync();
         return ranges.ConvertAll(r => new PartitionBatches(
             r.Partition,
             r.Low,

@@ -10,7 +10,7 @@ namespace FlyMQ.Admin.Browsing;
 /// backward.
 /// </summary>
 /// <param name="end">The end of the records that the reader may see.</param>
-internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery query, ScanBudget budget)
+internal sealed class PartitionScan(OffsetRange range, long end, TimeRange times, RecordQuery query, ScanBudget budget)
 {
     /// <summary>About the memory of a record or a header without its bytes.</summary>
     private const int EntryBytes = 100;
@@ -18,10 +18,11 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
     private const int LargeFetchBytes = 2 << 20,
         MaxWindow = 1 << 24;
 
-    private readonly Queue<(RecordInfo Record, int Bytes)> _found = [];
+    private readonly Queue<(RecordInfo Record, int Bytes, long ScannedBefore)> _found = [];
     private long _low = range.Low,
         _high = query.IsDescending ? Math.Min(range.High, end) : range.High,
-        _end = end;
+        _end = end,
+        _scanned;
 
     public int Partition => range.Partition;
 
@@ -46,6 +47,9 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
             ? new(Partition, _low, Head?.Offset + 1 ?? _high)
             : new(Partition, Head?.Offset ?? _low, _high);
 
+    /// <summary>The records that were looked at, and are not <see cref="Left"/>.</summary>
+    public long Scanned => _found.TryPeek(out var head) ? head.ScannedBefore : _scanned;
+
     public long Remaining => Math.Max(0, Math.Min(Left.High, _end) - Left.Low);
 
     private long Limit => Math.Min(_high, _end);
@@ -54,7 +58,7 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
     {
         var taken = _found.Dequeue();
         budget.BufferedBytes -= taken.Bytes;
-        return taken;
+        return (taken.Record, taken.Bytes);
     }
 
     /// <summary>Records before this offset were deleted.</summary>
@@ -115,7 +119,8 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
     {
         using var opened = OpenedBatch.Open(batch.Bytes, batch.Header, budget.MaxBatchBytes);
         budget.ScannedBytes += opened.RecordBytes.Length;
-        List<(long Offset, int Position)> matches = [];
+        List<(long Offset, int Position, int Index)> matches = [];
+        var seen = 0;
         var checkTime = budget.BeginBatch();
         var records = opened.Records;
         for (var position = 0; records.MoveNext(); position = records.Position)
@@ -123,11 +128,12 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
             var record = records.Current;
             if (record.Offset.Value >= _low && record.Offset.Value < Limit)
             {
-                budget.ScannedRecords++;
-                if (Matches(record, checkTime))
+                if (times.Contains(record.TimestampMs) && Matches(record, checkTime))
                 {
-                    matches.Add((record.Offset.Value, position));
+                    matches.Add((record.Offset.Value, position, seen));
                 }
+
+                seen++;
             }
         }
 
@@ -140,18 +146,23 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
         var count = 0;
         for (; count < matches.Count && wanted > 0 && wantedBytes > 0; wanted--)
         {
-            wantedBytes -= Keep(opened, matches[count++].Position);
+            wantedBytes -= Keep(opened, matches[count].Position, ScannedBefore(count++));
             wantedBytes = query.Decoder is not null && budget.IsLate ? 0 : wantedBytes;
         }
 
         if (count < matches.Count)
         {
+            _scanned = ScannedBefore(count);
             MovePast(matches[count].Offset + 1, matches[count].Offset);
             return false;
         }
 
+        _scanned += seen;
         MovePast(batch.Header.BaseOffset.Value, batch.Header.NextOffset.Value);
         return true;
+
+        long ScannedBefore(int match) =>
+            _scanned + (query.IsDescending ? seen - 1 - matches[match].Index : matches[match].Index);
     }
 
     private bool Matches(in Record record, Action checkTime)
@@ -170,7 +181,7 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
 
     /// <param name="position">That of a record in the batch's bytes.</param>
     /// <returns>The memory that the record takes.</returns>
-    private int Keep(OpenedBatch opened, int position)
+    private int Keep(OpenedBatch opened, int position, long scannedBefore)
     {
         var reader = new RecordReader(opened.Header, opened.RecordBytes.Span[position..]);
         reader.MoveNext();
@@ -182,7 +193,7 @@ internal sealed class PartitionScan(OffsetRange range, long end, RecordQuery que
             + $"{info.KeyError}{info.ValueError}".Length
             + (info.KeyJson?.Length ?? 0)
             + (info.ValueJson?.Length ?? 0);
-        _found.Enqueue((info, bytes));
+        _found.Enqueue((info, bytes, scannedBefore));
         budget.BufferedBytes += bytes;
         return bytes;
     }

@@ -21,13 +21,88 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
     private readonly ScanBudget _budget = new(call.Parts.Time, call.Parts.Work.OpenedBytes, query.IsSearch);
     private readonly List<RecordInfo> _records = [];
 
-    public async Task<RecordPage> ReadAsync()
+    /// <summary>Begins anew if a partition has gone offline while the request was waiting for it.</summary>
+    public static async Task<RecordPage> ReadAsync(AdminCall call, TopicImage topic, RecordQuery query)
     {
-        var cursor = call.Text("cursor") is { } text
-            ? WithNewPartitions(RecordCursor.Decode(text, topic, query.IsDescending))
-            : null;
-        var (ranges, ends) = await RangesAsync(cursor);
-        var scans = ranges.ConvertAll(r => new PartitionScan(r, ends[r.Partition], query, _budget));
+        var offline = OfflineOf(call, topic);
+        try
+        {
+            return await new RecordBrowser(call, topic, query).ReadAsync(offline);
+        }
+        catch (ApiException error) when (error.IsTransient && !offline.IsSupersetOf(OfflineOf(call, topic)))
+        {
+            return await new RecordBrowser(call, topic, query).ReadAsync(OfflineOf(call, topic));
+        }
+    }
+
+    /// <summary>The partitions that have no leader now.</summary>
+    public static HashSet<int> OfflineOf(AdminCall call, TopicImage topic)
+    {
+        var partitions = (call.Image.TopicOrNull(topic.Id) ?? topic).Partitions;
+        return [.. Enumerable.Range(0, partitions.Length).Where(p => !partitions[p].HasLeader)];
+    }
+
+    /// <summary>For a reader of whole batches: the offsets of the query, and the ends of the records that it may see.</summary>
+    public async Task<(List<OffsetRange> Ranges, Dictionary<int, long> Ends)> RangesAsync()
+    {
+        var (starts, ends) = await BoundsAsync(query.Partitions);
+        var ranges = await AskedRangesAsync(ends, query.Until);
+        return (ranges.ConvertAll(r => r.Within(starts[r.Partition], ends[r.Partition])), ends);
+    }
+
+    private async Task<RecordPage> ReadAsync(HashSet<int> offline)
+    {
+        var (cursor, times) = call.Text("cursor") is { } text
+            ? RecordCursor.Decode(text, topic, query.IsDescending)
+            : (null, query.Times);
+        cursor = cursor is null ? null : WithNewPartitions(cursor);
+        var partitions = cursor?.ConvertAll(r => r.Partition) ?? query.Partitions;
+        var (starts, ends) = await BoundsAsync(partitions.Where(p => !offline.Contains(p)));
+        // Records from before a time may lie behind later ones.
+        var until = query.Until?.Time is null ? query.Until : new WrittenPosition(WrittenPosition.Latest);
+        var ranges = cursor ?? await AskedRangesAsync(ends, until);
+        var scans = ranges
+            .Where(r => !offline.Contains(r.Partition))
+            .Select(r => r.Within(starts[r.Partition], ends[r.Partition]))
+            .Select(r => new PartitionScan(r, ends[r.Partition], times, query, _budget))
+            .ToList();
+        var stranded = ranges.FindAll(r => offline.Contains(r.Partition));
+        var lacking = stranded.FindAll(r => r.Low < r.High).ConvertAll(r => r.Partition);
+        // A reader that has all else waits for the leaders, and fails without them.
+        var hasAllElse = cursor is not null && query.Wait == TimeSpan.Zero && !scans.Exists(s => s.HasUnread);
+        if (lacking.Count > 0 && (scans.Count == 0 || hasAllElse))
+        {
+            return await ReadAsync([]);
+        }
+
+        await ScanAsync(scans);
+        var remaining = scans.Sum(s => s.Remaining) + lacking.Count;
+        var follow =
+            query.IsDescending && cursor is null
+                ? partitions.ConvertAll(p => new OffsetRange(
+                    p,
+                    ends.GetValueOrDefault(p, OffsetRange.AtEnd),
+                    OffsetRange.Open
+                ))
+                : null;
+        List<OffsetRange> left = [.. scans.Select(s => s.Left).Concat(stranded).OrderBy(r => r.Partition)];
+        return new RecordPage(
+            _records,
+            RecordCursor.Encode(topic, query.IsDescending, left, times),
+            End: remaining == 0,
+            follow is null ? null : RecordCursor.Encode(topic, isDescending: false, follow, times),
+            scans.Sum(s => s.Scanned),
+            _budget.ScannedBytes,
+            remaining
+        )
+        {
+            Understood = cursor is null ? query.DescribeTimes(call.Now) : null,
+            OfflinePartitions = lacking.Count > 0 ? lacking : null,
+        };
+    }
+
+    private async Task ScanAsync(List<PartitionScan> scans)
+    {
         var unread = Math.Max(1, scans.Count(s => s.HasUnread));
         foreach (var scan in scans)
         {
@@ -51,36 +126,18 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
                 $"A batch of {topic.Name} cannot be read: {error.Message}"
             );
         }
-
-        var remaining = scans.Sum(s => s.Remaining);
-        var follow =
-            query.IsDescending && cursor is null
-                ? query.Partitions.ConvertAll(p => new OffsetRange(p, ends[p], OffsetRange.Open))
-                : null;
-        return new RecordPage(
-            _records,
-            RecordCursor.Encode(topic, query.IsDescending, scans.ConvertAll(s => s.Left)),
-            End: remaining == 0,
-            follow is null ? null : RecordCursor.Encode(topic, isDescending: false, follow),
-            _budget.ScannedRecords,
-            _budget.ScannedBytes,
-            remaining
-        )
-        {
-            Understood =
-                cursor is null && query.From?.Time is not null ? $"From {query.From.Describe(call.Now)}." : null,
-        };
     }
 
-    /// <summary>The offsets that are left to read, and the ends of the records that the reader may see.</summary>
-    /// <param name="cursor">Null at the beginning.</param>
-    public async Task<(List<OffsetRange> Ranges, Dictionary<int, long> Ends)> RangesAsync(List<OffsetRange>? cursor)
+    /// <summary>The starts of partitions, and the ends of the records that the reader may see.</summary>
+    private async Task<(Dictionary<int, long> Starts, Dictionary<int, long> Ends)> BoundsAsync(
+        IEnumerable<int> partitions
+    )
     {
-        var partitions = cursor?.ConvertAll(r => r.Partition) ?? query.Partitions;
         var starts = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Earliest);
-        var ends = await call.Kafka.OffsetsAsync(topic, partitions, ListOffsetsTimestamp.Latest, query.ReadsCommitted);
-        var ranges = cursor ?? await AskedRangesAsync(ends);
-        return (ranges.ConvertAll(r => r with { Low = Math.Max(r.Low, starts[r.Partition]) }), ends);
+        return (
+            starts,
+            await call.Kafka.OffsetsAsync(topic, starts.Keys, ListOffsetsTimestamp.Latest, query.ReadsCommitted)
+        );
     }
 
     private List<OffsetRange> WithNewPartitions(List<OffsetRange> ranges) =>
@@ -95,11 +152,27 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
             ]
             : ranges;
 
-    private async Task<List<OffsetRange>> AskedRangesAsync(Dictionary<int, long> ends)
+    /// <param name="ends">It lacks the partitions that are offline.</param>
+    private async Task<List<OffsetRange>> AskedRangesAsync(Dictionary<int, long> ends, WrittenPosition? until)
     {
-        await CheckOffsetsAsync(ends);
-        var (lows, highs) = (await OffsetsAsync(query.From), await OffsetsAsync(query.Until));
-        return query.Partitions.ConvertAll(p => new OffsetRange(p, lows?[p] ?? 0, highs?[p] ?? OffsetRange.Open));
+        // An offline partition may be the longest.
+        await (ends.Count < query.Partitions.Count ? Task.CompletedTask : CheckOffsetsAsync(ends));
+        var (lows, highs) = (await OffsetsAsync(query.From), await OffsetsAsync(until));
+        var offlineLow = query.From switch
+        {
+            { Word: WrittenPosition.Latest } => OffsetRange.AtEnd,
+            { Offset: < 0 and var back } => OffsetRange.AtEnd + Math.Max(back, long.MinValue / 4),
+            _ => query.From?.Offset ?? 0,
+        };
+        var offlineHigh =
+            until?.Word == WrittenPosition.Earliest ? 0
+            : until?.Offset is >= 0 and var offset ? Math.Min(offset, long.MaxValue / 2)
+            : OffsetRange.Open;
+        return query.Partitions.ConvertAll(p =>
+            ends.ContainsKey(p)
+                ? new OffsetRange(p, lows?[p] ?? 0, highs?[p] ?? OffsetRange.Open)
+                : new OffsetRange(p, offlineLow, offlineHigh)
+        );
 
         async Task<Dictionary<int, long>?> OffsetsAsync(WrittenPosition? position) =>
             position switch
@@ -137,16 +210,13 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
     private async Task<Dictionary<int, long>> CountBackAsync(Dictionary<int, long> ends, long records)
     {
         var left = ends.ToDictionary(e => e.Key, _ => records);
-        var scans = query.Partitions.ConvertAll(p => new PartitionScan(
-            new OffsetRange(p, 0, ends[p]),
-            ends[p],
-            query,
-            _budget
-        )
-        {
-            FetchBytes = Math.Clamp(MaxFetchBytes / ends.Count, MinPartitionBytes, 1 << 20),
-            Window = Math.Min(records, 1000) + 1,
-        });
+        var scans = query
+            .Partitions.FindAll(ends.ContainsKey)
+            .ConvertAll(p => new PartitionScan(new OffsetRange(p, 0, ends[p]), ends[p], TimeRange.All, query, _budget)
+            {
+                FetchBytes = Math.Clamp(MaxFetchBytes / ends.Count, MinPartitionBytes, 1 << 20),
+                Window = Math.Min(records, 1000) + 1,
+            });
         _budget.RestartClock();
         while (
             scans.FindAll(s => s.HasUnread && left[s.Partition] > 0) is [_, ..] hungry

@@ -2,14 +2,23 @@ using System.Buffers.Text;
 using System.IO.Compression;
 using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Admin.Browsing;
 
 /// <summary>The offsets of a partition that are left to read: from <paramref name="Low"/> to before <paramref name="High"/>.</summary>
+/// <param name="Low">A negative one counts from the end of a partition that is offline. -1 is that end.</param>
 internal readonly record struct OffsetRange(int Partition, long Low, long High)
 {
-    public const long Open = long.MaxValue;
+    public const long Open = long.MaxValue,
+        AtEnd = -1;
+
+    public OffsetRange Within(long start, long end) =>
+        this with
+        {
+            Low = Math.Max(start, Low < 0 ? end + (Low - AtEnd) : Low),
+        };
 }
 
 /// <summary>Writes ranges as text for a URL. A cursor holds all state of a read, so any node can continue it.</summary>
@@ -21,7 +30,7 @@ internal static class RecordCursor
     /// <summary>The rest of a URL needs room too.</summary>
     private const int MaxLength = RequestLine.MaxBytes - 8192;
 
-    public static string Encode(TopicImage topic, bool isDescending, IReadOnlyList<OffsetRange> ranges)
+    public static string Encode(TopicImage topic, bool isDescending, IReadOnlyList<OffsetRange> ranges, TimeRange times)
     {
         var bytes = new MemoryStream();
         using (var writer = new BinaryWriter(new DeflateStream(bytes, CompressionLevel.Optimal)))
@@ -36,6 +45,13 @@ internal static class RecordCursor
                 writer.Write7BitEncodedInt64(low);
                 writer.Write7BitEncodedInt64(high == OffsetRange.Open ? 0 : Math.Max(0, high - low) + 1);
             }
+
+            if (times != TimeRange.All)
+            {
+                writer.Write(true);
+                writer.Write(times.From);
+                writer.Write(times.Until);
+            }
         }
 
         return Base64Url.EncodeToString(bytes.ToArray()) is { Length: <= MaxLength } text
@@ -45,7 +61,7 @@ internal static class RecordCursor
             );
     }
 
-    public static List<OffsetRange> Decode(string text, TopicImage topic, bool isDescending)
+    public static (List<OffsetRange> Ranges, TimeRange Times) Decode(string text, TopicImage topic, bool isDescending)
     {
         try
         {
@@ -72,7 +88,6 @@ internal static class RecordCursor
                 );
                 if (
                     topic.PartitionOrNull(partition) is null
-                    || low < 0
                     || length < 0
                     || (ranges.Count > 0 && partition <= ranges[^1].Partition)
                 )
@@ -85,7 +100,8 @@ internal static class RecordCursor
                 );
             }
 
-            return ranges;
+            var hasTimes = reader.BaseStream.ReadByte() > 0;
+            return (ranges, hasTimes ? new TimeRange(reader.ReadInt64(), reader.ReadInt64()) : TimeRange.All);
         }
         catch (Exception error)
             when (error is FormatException or InvalidDataException or EndOfStreamException or OverflowException)

@@ -112,9 +112,14 @@ internal sealed class RecordEncoder(AdminCall call)
         _bytes += id.Length + payload.Length;
         // A header from an earlier encoding would count more than the new prefix.
         var name = Encoding.UTF8.GetString(SchemaId.HeaderName(isKey));
-        var headers = (record.Headers ?? []).Where(header => header.Key != name).ToList();
+        bool IsOfSchema(HeaderInfo header) =>
+            SchemaId.HeaderName(isKey).SequenceEqual(RecordBytes.FromText(header.Key, header.KeyEncoding));
+        var headers = (record.Headers ?? []).ToList();
+        var place = headers.FindIndex(IsOfSchema) is >= 0 and var found ? found : headers.Count;
+        headers.RemoveAll(IsOfSchema);
         var isInHeader = schema.Id.Kind == SchemaIdKind.Guid;
-        headers.AddRange(
+        headers.InsertRange(
+            place,
             isInHeader ? [new HeaderInfo(name, Convert.ToBase64String(id), null, RecordBytes.Base64)] : []
         );
         text = Convert.ToBase64String(isInHeader ? payload : [.. id, .. payload]);

@@ -13,9 +13,9 @@ internal sealed class RecordFilter
     private const string Patterns =
         "a regular expression of up to 1000 characters, without back references, lookbehinds, named groups and Unicode classes";
 
-    private readonly TextFilter _key,
+    private readonly TextFilter[] _key,
         _value;
-    private readonly (TextFilter Name, TextFilter Value)[] _headers;
+    private readonly (TextFilter Name, TextFilter? Value)[] _headers;
     private readonly JsonField[] _fields;
     private readonly RecordDecoder? _decoder;
 
@@ -24,29 +24,25 @@ internal sealed class RecordFilter
     {
         _decoder = decoder;
         var ignoresCase = call.Flag("ignore_case");
-        // An empty key is a key, so this parameter counts without a value too.
-        var wholeKey = (string?)call.Http.Request.Query["key_equals"];
-        _key = new(
-            wholeKey,
-            call.Text("key"),
-            ignoresCase,
-            PatternOf("key_pattern"),
-            call.Choice("key_as", RecordViews.Names)
-        );
-        _value = new(
-            null,
-            call.Text("value"),
-            ignoresCase,
-            PatternOf("pattern"),
+        var (keyView, valueView) = (
+            call.Choice("key_as", RecordViews.Names),
             call.Choice("value_as", RecordViews.Names)
         );
+        // An empty key is a key, so this parameter counts without a value too.
+        var wholeKeys = call.Http.Request.Query["key_equals"].OfType<string>();
+        _key =
+        [
+            .. wholeKeys.Select(key => new TextFilter(key, isWhole: true, ignoresCase, keyView)),
+            .. FiltersOf("key", "key_pattern", keyView),
+        ];
+        _value = [.. FiltersOf("value", "pattern", valueView)];
         _headers =
         [
             .. from header in All("header")
             let parts = header.Split('=', 2)
             select (
-                new TextFilter(parts[0], null, ignoresCase),
-                new TextFilter(null, parts is [_, { Length: > 0 } text] ? text : null, ignoresCase)
+                new TextFilter(parts[0], isWhole: true, ignoresCase),
+                parts is [_, { Length: > 0 } text] ? new TextFilter(text, isWhole: false, ignoresCase) : null
             ),
         ];
         _fields = [.. All("field").Select(FieldOf)];
@@ -54,8 +50,22 @@ internal sealed class RecordFilter
         IEnumerable<string> All(string parameter) =>
             call.Http.Request.Query[parameter].OfType<string>().Where(text => text.Length > 0);
 
-        TextPattern? PatternOf(string parameter) =>
-            call.Parsed(parameter, text => TextPattern.ForSearch(text, ignoresCase), Patterns);
+        IEnumerable<TextFilter> FiltersOf(string parts, string patterns, string view) =>
+            All(parts)
+                .Select(part => new TextFilter(part, isWhole: false, ignoresCase, view))
+                .Concat(All(patterns).Select(source => new TextFilter(source, PatternOf(patterns, source), view)));
+
+        TextPattern PatternOf(string parameter, string source)
+        {
+            try
+            {
+                return TextPattern.ForSearch(source, ignoresCase);
+            }
+            catch (FormatException error)
+            {
+                throw ApiException.Bad($"{parameter}={source} is not accepted. {error.Message} Accepted: {Patterns}");
+            }
+        }
 
         JsonField FieldOf(string condition)
         {
@@ -77,11 +87,11 @@ internal sealed class RecordFilter
 
     public static QueryParameter[] Parameters { get; } =
     [
-        new("key", "Text that the key contains."),
-        new("key_equals", "The whole key."),
-        new("key_pattern", "A regular expression that is found in the key."),
-        new("value", "Text that the value contains."),
-        new("pattern", "A regular expression that is found in the value."),
+        new("key", "Text that the key contains.", "array"),
+        new("key_equals", "The whole key.", "array"),
+        new("key_pattern", "A regular expression that is found in the key.", "array"),
+        new("value", "Text that the value contains.", "array"),
+        new("pattern", "A regular expression that is found in the value.", "array"),
         new("field", $"A condition on a value in JSON: {JsonField.Accepted}.", "array"),
         new("header", "A name, or name=text for a value that contains the text.", "array"),
         new("ignore_case", "Upper and lower case are the same, except in the path of a field.", "boolean"),
@@ -89,13 +99,13 @@ internal sealed class RecordFilter
         new("value_as", "The same for values."),
     ];
 
-    public bool IsEmpty => _key.IsEmpty && _value.IsEmpty && _headers.Length == 0 && _fields.Length == 0;
+    public bool IsEmpty => _key.Length == 0 && _value.Length == 0 && _headers.Length == 0 && _fields.Length == 0;
 
     /// <inheritdoc cref="TextFilter.Matches"/>
     public bool Matches(in Record record, Action checkTime)
     {
         var isDecoded = false;
-        var key = _key.IsEmpty ? [] : TextOf(record, isKey: true, checkTime, out isDecoded);
+        var key = _key.Length == 0 ? [] : TextOf(record, isKey: true, checkTime, out isDecoded);
         if (!MatchesText(_key, key, isDecoded, record.IsKeyNull, checkTime))
         {
             return false;
@@ -109,7 +119,7 @@ internal sealed class RecordFilter
             }
         }
 
-        if (_value.IsEmpty && _fields.Length == 0)
+        if (_value.Length == 0 && _fields.Length == 0)
         {
             return true;
         }
@@ -127,23 +137,40 @@ internal sealed class RecordFilter
         return MatchesText(_value, text, isDecoded, record.IsValueNull, checkTime);
     }
 
-    /// <summary>A string that was decoded is searched without its quotes.</summary>
+    /// <summary>A string that was decoded is searched without its quotes, unless the search has one.</summary>
     private static bool MatchesText(
-        TextFilter filter,
+        TextFilter[] filters,
         ReadOnlySpan<byte> text,
         bool isDecoded,
         bool isNull,
         Action checkTime
     )
     {
-        if (isDecoded && text is [(byte)'"', ..])
+        var isQuoted = isDecoded && text is [(byte)'"', ..];
+        var bare = text;
+        if (isQuoted)
         {
             var reader = new Utf8JsonReader(text);
             reader.Read();
-            text = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
+            bare = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
         }
 
-        return filter.Matches(text, isNull, checkTime);
+        foreach (var filter in filters)
+        {
+            if (
+                isNull
+                || !(
+                    filter.Matches(bare, checkTime) || (isQuoted && filter.HasQuote && filter.Matches(text, checkTime))
+                )
+            )
+            {
+                return false;
+            }
+
+            checkTime();
+        }
+
+        return true;
     }
 
     private ReadOnlySpan<byte> TextOf(in Record record, bool isKey, Action checkTime, scoped out bool isDecoded)
@@ -158,13 +185,13 @@ internal sealed class RecordFilter
         return _decoder.TextOf(record, isKey, out isDecoded);
     }
 
-    private static bool HasHeader(in Record record, TextFilter name, TextFilter value, Action checkTime)
+    private static bool HasHeader(in Record record, TextFilter name, TextFilter? value, Action checkTime)
     {
         foreach (var header in record.Headers)
         {
             if (
-                name.Matches(header.Key, isNull: false, checkTime)
-                && value.Matches(header.Value, header.IsValueNull, checkTime)
+                name.Matches(header.Key, checkTime)
+                && (value is null || (!header.IsValueNull && value.Matches(header.Value, checkTime)))
             )
             {
                 return true;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Security.Audit.Reading;
 
@@ -71,6 +72,8 @@ internal sealed class RecordQuery
 
     public WrittenPosition? Until { get; }
 
+    public TimeRange Times => TimeRange.Of(From?.Time, Until?.Time);
+
     public int Limit { get; }
 
     public int MaxValueBytes { get; }
@@ -94,6 +97,16 @@ internal sealed class RecordQuery
                     ? n
                     : throw call.NotAccepted("partition", "a number, or several like 0,2,5")
             );
+
+    /// <summary>Null unless a position is a time.</summary>
+    public string? DescribeTimes(DateTimeOffset now) =>
+        (From?.Time, Until?.Time) switch
+        {
+            (null, null) => null,
+            (_, null) => $"From {From!.Describe(now)}.",
+            (null, _) => $"Before {Until!.Describe(now)}.",
+            _ => $"From {From!.Describe(now)}, and before {Until!.Describe(now)}.",
+        };
 
     public RecordQuery ForCountingBack() => new(this);
 

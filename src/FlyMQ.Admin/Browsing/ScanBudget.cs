@@ -17,8 +17,6 @@ internal sealed class ScanBudget(TimeProvider time, int maxBatchBytes, bool isSe
 
     public int MaxBatchBytes => maxBatchBytes;
 
-    public long ScannedRecords { get; set; }
-
     public long ScannedBytes { get; set; }
 
     /// <summary>The size of the records that match and are not in the page yet.</summary>

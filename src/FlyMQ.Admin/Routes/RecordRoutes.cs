@@ -61,7 +61,7 @@ internal static class RecordRoutes
     internal static async Task<RecordPage> ReadAsync(AdminCall call)
     {
         var topic = await call.TopicAsync();
-        return await new RecordBrowser(call, topic, new RecordQuery(call, topic)).ReadAsync();
+        return await RecordBrowser.ReadAsync(call, topic, new RecordQuery(call, topic));
     }
 
     internal static async Task<ProduceResult> ProduceAsync(AdminCall call, ProduceRecords body)
@@ -93,9 +93,12 @@ internal static class RecordRoutes
     internal static async Task<Page<OpenTransactionInfo>> ListOpenTransactionsAsync(AdminCall call)
     {
         var topic = await call.TopicAsync();
-        var open = await new OpenTransactions(call, topic).FindAsync(
-            AskedPartitions.Of(topic, RecordQuery.PartitionsIn(call))
-        );
-        return call.PageOf(open, t => t.TransactionalId ?? "", t => Paging.Key(t.Partition));
+        var offline = RecordBrowser.OfflineOf(call, topic);
+        var asked = AskedPartitions.Of(topic, RecordQuery.PartitionsIn(call)).ToLookup(offline.Contains);
+        var open = await new OpenTransactions(call, topic).FindAsync([.. asked[false]]);
+        return call.PageOf(open, t => t.TransactionalId ?? "", t => Paging.Key(t.Partition)) with
+        {
+            MissingNodes = [.. asked[true].SelectMany(p => topic.Partitions[p].Replicas).Distinct().Order()],
+        };
     }
 }

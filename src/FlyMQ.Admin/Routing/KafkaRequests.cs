@@ -231,7 +231,7 @@ internal sealed class KafkaRequests(AdminCluster cluster, ClientInfo caller, Can
             throw ApiException.Of(
                 ErrorCode.UnknownServerError,
                 "",
-                $"Node {node} has not answered {TRequest.Api.Name}. Its log says why."
+                $"Node {node} has not answered {TRequest.Api.Name}, and may have carried it out. Its log says why."
             );
         }
 

@@ -255,8 +255,8 @@ internal sealed class FetchRound(FetchServices services, FetchRequest request, F
     private void CountConsumed(in Slot slot, long fetchOffset, out string? group)
     {
         group = null;
-        // A broker that fetches for its replica consumes nothing.
-        if (IsReplica || slot is not { Partition: { } partition, Answer.Records: { Length: > 0 } records })
+        // A broker that fetches for its replica consumes nothing, and neither does a search.
+        if (IsReplica || context.Client.IsAdminApi || slot is not { Partition: { } partition, Answer.Records: { Length: > 0 } records })
         {
             return;
         }

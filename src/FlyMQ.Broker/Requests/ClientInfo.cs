@@ -26,6 +26,9 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>The listener that the audit trail names, if the client came in by one that is not Kafka's.</summary>
     internal string? AuditedListener { get; init; }
 
+    /// <summary>The client is the admin API. The records that it looks at are not consumed.</summary>
+    internal bool IsAdminApi { get; init; }
+
     /// <summary>The threads for this client's long work.</summary>
     internal BrokerThreads Threads { get; set; } = BrokerThreads.OfProcess;
 

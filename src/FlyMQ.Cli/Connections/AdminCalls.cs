@@ -12,6 +12,8 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
 {
     public const int MaxPerPage = 10_000;
 
+    private const string MayBeDone = "The change may have been made. Look before you repeat it.";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private bool _hasLoggedIn;
@@ -153,7 +155,7 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
                     "Start the broker, or name its admin API with --url.",
                 HttpRequestError.SecureConnectionError =>
                     "Check whether it speaks https, and name its certificate's authority in SSL_CERT_FILE.",
-                _ when method != HttpMethod.Get => "The change may have been made. Look before you repeat it.",
+                _ when method != HttpMethod.Get => MayBeDone,
                 _ => "Check that this is the admin API's port, and whether it speaks http or https.",
             };
             throw new ApiException($"{Url} does not answer: {reason.TrimEnd('.')}. {advice}");
@@ -162,6 +164,14 @@ internal sealed class AdminCalls(ApiClient client, CancellationToken cancellatio
 
     private ApiException Refusal(HttpResponseMessage response, ApiProblem? problem, ApiPath path)
     {
+        if (problem is null && (int)response.StatusCode >= 500 && response.RequestMessage?.Method != HttpMethod.Get)
+        {
+            return new ApiException(
+                $"{Url} answers {(int)response.StatusCode} {response.ReasonPhrase} in the broker's place. {MayBeDone}",
+                (int)response.StatusCode
+            );
+        }
+
         if (problem is null)
         {
             return response.StatusCode is HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.RequestUriTooLong

@@ -71,6 +71,7 @@ internal sealed class BatchOutbox : IOutbox
 
     public async Task<(int Failed, List<(Place Place, string Error)> Reasons)> SendAsync()
     {
+        await _keys.CheckAsync();
         // The broker remembers a producer id for a day, so the many inputs that fit into one request take none.
         if (++_requests == 2)
         {

@@ -9,7 +9,8 @@ namespace FlyMQ.Cli.Records;
 /// Gets record batches as they are stored, and merges the partitions by timestamp. A record is written only when each
 /// partition has shown its next one, unless that would take too much memory.
 /// </summary>
-internal sealed class BatchPages(AdminCalls api, ApiPath path, bool follows, bool takesNewPartitions) : IRecordPages
+internal sealed class BatchPages(AdminCalls api, ApiPath path, TimeRange times, bool follows, bool takesNewPartitions)
+    : IRecordPages
 {
     /// <summary>Each request names its partitions in its URL, and proxies take 8 KiB of that.</summary>
     private const int MaxAtLength = 6000;
@@ -32,15 +33,18 @@ internal sealed class BatchPages(AdminCalls api, ApiPath path, bool follows, boo
 
     public long Remaining => _feeds.Values.Sum(feed => feed.Remaining);
 
+    public IReadOnlyList<int> Offline => [];
+
     private long BufferedBytes => _feeds.Values.Sum(feed => feed.BufferedBytes);
 
     /// <param name="path">That of the route, with the isolation.</param>
     /// <param name="withRange">Adds the partitions and the positions.</param>
-    /// <returns>Null if the broker is of a release without this route.</returns>
+    /// <returns>Null if the broker is of a release without this route, or if a partition is offline.</returns>
     public static async Task<BatchPages?> OpenAsync(
         AdminCalls api,
         ApiPath path,
         Func<ApiPath, ApiPath> withRange,
+        TimeRange times,
         bool follows,
         bool hasAllPartitions
     )
@@ -50,16 +54,24 @@ internal sealed class BatchPages(AdminCalls api, ApiPath path, bool follows, boo
         {
             await api.GetBatchesAsync(withRange(path), (first, _) => index = first);
         }
-        catch (ApiException error) when (error.IsUnknownRoute)
+        catch (ApiException error) when (error.IsUnknownRoute || error.Error == "LEADER_NOT_AVAILABLE")
         {
             return null;
         }
 
-        var pages = new BatchPages(api, path.With("topic_id", index!.TopicId), follows, follows && hasAllPartitions);
+        var pages = new BatchPages(
+            api,
+            path.With("topic_id", index!.TopicId),
+            times,
+            follows,
+            follows && hasAllPartitions
+        );
         foreach (var range in index.Partitions)
         {
-            var high = follows ? long.MaxValue : Math.Min(range.Until ?? range.End, range.End);
-            pages._feeds[range.Partition] = new PartitionFeed(range.Partition, range.Next, high, range.End);
+            // Records from before a time may lie behind later ones.
+            var until = times.Until == TimeRange.All.Until ? range.Until : null;
+            var high = follows ? long.MaxValue : Math.Min(until ?? range.End, range.End);
+            pages._feeds[range.Partition] = new PartitionFeed(range.Partition, range.Next, high, range.End, times);
         }
 
         return pages;
@@ -121,7 +133,7 @@ internal sealed class BatchPages(AdminCalls api, ApiPath path, bool follows, boo
 
                 for (var partition = _feeds.Count; takesNewPartitions && partition < index.PartitionCount; partition++)
                 {
-                    _feeds[partition] = new PartitionFeed(partition, low: 0, high: long.MaxValue, end: 0);
+                    _feeds[partition] = new PartitionFeed(partition, low: 0, high: long.MaxValue, end: 0, times);
                 }
             }
         );

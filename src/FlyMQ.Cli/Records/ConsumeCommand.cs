@@ -114,7 +114,8 @@ internal static class ConsumeCommand
         // This comes before the ends are fixed, so that a transaction which ends meanwhile cannot hide records unseen.
         var held = run.Get(Uncommitted) ? null : new HeldRecords(run, run.All(Partitions), run.Get(Until));
         var open = held is null ? [] : await held.SettleAsync();
-        using var pages = (search == plain && limit > AdminCalls.MaxPerPage ? await OpenBatchesAsync(run) : null)
+        var takesBatches = search == plain && limit > AdminCalls.MaxPerPage && held is not { SawOffline: true };
+        using var pages = (takesBatches ? await OpenBatchesAsync(run) : null)
             ?? new JsonPages(run.Api, search, run.Get(SearchOptions.Key));
         using var progress = new ProgressLine(run.Terminal, ProgressLine.UsualDelay);
         using var output = new RecordOutput(
@@ -139,27 +140,47 @@ internal static class ConsumeCommand
             return;
         }
 
-        while (output.Count < limit && pages.Remaining > 0)
+        try
         {
-            ShowProgress(pages, output, progress);
-            await pages.ReadAsync(output, limit, waits: false);
+            while (output.Count < limit && pages.Remaining > 0)
+            {
+                ShowProgress(pages, output, progress);
+                await pages.ReadAsync(output, limit, waits: false);
+            }
+        }
+        catch (ApiException error)
+            when (error.Error == "LEADER_NOT_AVAILABLE" && pages.Remaining == pages.Offline.Count)
+        {
+            // All other partitions are read, and these are named below.
         }
 
         progress.Clear();
         output.Flush();
         output.Notes.TellCount();
+        if (pages.Offline.Count > 0)
+        {
+            TellOfOffline(run, pages, "are missing");
+            run.ExitCode = Exits.Bad;
+        }
+
         // The newest records are those that a transaction holds back.
         if (open.Count > 0 && (output.Count < limit || run.Get(NewestFirst)))
         {
             held!.Tell(open);
-            run.ExitCode = open.Exists(HeldRecords.HoldsOthers) ? Exits.Bad : Exits.Ok;
+            run.ExitCode = open.Exists(HeldRecords.HoldsOthers) ? Exits.Bad : run.ExitCode;
         }
-        else if (output.Count == 0 && run.Terminal.IsOutputTerminal)
+        else if (output.Count == 0 && pages.Offline.Count == 0 && run.Terminal.IsOutputTerminal)
         {
             var since = run.Get(From) is { Time: not null } from ? $" from {from.Describe(DateTimeOffset.UtcNow)}" : "";
             run.Terminal.Tell($"No record was found{since}. --follow waits for new ones.");
         }
     }
+
+    private static void TellOfOffline(Invocation run, IRecordPages pages, string fate) =>
+        run.Terminal.Tell(
+            $"flymq-cli: The records of {Words.Count(pages.Offline.Count, "offline partition")} {fate}: "
+                + $"{string.Join(", ", pages.Offline)}. See: flymq-cli health"
+        );
 
     private static async Task TellOfSchemaAsync(Invocation run, ProgressLine progress)
     {
@@ -185,13 +206,21 @@ internal static class ConsumeCommand
     {
         var (limit, sinceLook, isFailing) = (run.Get(Limit) ?? long.MaxValue, Stopwatch.StartNew(), false);
         var told = open.Select(PlaceOf).ToHashSet();
+        IReadOnlyList<int> offline = [];
         held?.Tell(open);
         while (output.Count < limit)
         {
+            if (pages.Offline.Except(offline).Any())
+            {
+                progress.Clear();
+                TellOfOffline(run, pages, "come later");
+            }
+
+            offline = pages.Offline;
             ShowProgress(pages, output, progress);
             await Task.Delay(
                 isFailing ? PauseAfterFailure
-                    : pages.Remaining == 0 ? PauseAtEnd
+                    : pages.Remaining == pages.Offline.Count ? PauseAtEnd
                     : TimeSpan.Zero,
                 run.Cancellation
             );
@@ -244,6 +273,7 @@ internal static class ConsumeCommand
             run.Api,
             PathOf(run, "batches"),
             path => WithRange(run, path),
+            TimeRange.Of(run.Get(From)?.Time, run.Get(Until)?.Time),
             run.Get(Follow),
             run.All(Partitions) is []
         );

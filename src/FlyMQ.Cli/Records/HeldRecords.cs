@@ -18,6 +18,9 @@ internal sealed class HeldRecords(Invocation run, int[] partitions, WrittenPosit
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Whether the last answer has left out a partition that is offline.</summary>
+    public bool SawOffline { get; private set; }
+
     /// <summary>The transactions that hold back records which the topic has now.</summary>
     public async Task<List<OpenTransactionInfo>> SettleAsync()
     {
@@ -45,6 +48,9 @@ internal sealed class HeldRecords(Invocation run, int[] partitions, WrittenPosit
             open = await run.Api.ListAsync<OpenTransactionInfo>(
                 path.With("partition", partitions is [] ? null : string.Join(',', partitions))
             );
+            // The pages of records name those partitions.
+            SawOffline = run.Api.MissingNodes.Count > 0;
+            run.Api.MissingNodes.Clear();
         }
         catch (ApiException error) when (error.IsUnknownRoute)
         {

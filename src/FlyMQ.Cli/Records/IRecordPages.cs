@@ -12,6 +12,9 @@ internal interface IRecordPages : IDisposable
     /// <summary>The offsets that are left to read at present.</summary>
     long Remaining { get; }
 
+    /// <summary>The partitions that the last request has left out, because they have no leader.</summary>
+    IReadOnlyList<int> Offline { get; }
+
     /// <param name="limit">The most records that the output may have afterwards.</param>
     /// <param name="waits">At the end it waits for new records.</param>
     Task ReadAsync(RecordOutput output, long limit, bool waits);

@@ -13,6 +13,8 @@ internal sealed class JsonPages(AdminCalls api, ApiPath path, string? key) : IRe
 
     public long Remaining { get; private set; }
 
+    public IReadOnlyList<int> Offline { get; private set; } = [];
+
     public async Task ReadAsync(RecordOutput output, long limit, bool waits)
     {
         var page = await api.GetAsync<RecordPage>(
@@ -21,6 +23,7 @@ internal sealed class JsonPages(AdminCalls api, ApiPath path, string? key) : IRe
                 .With("wait_ms", waits ? IRecordPages.WaitMs : null)
         );
         (_cursor, Scanned, Remaining) = (page.Next, Scanned + page.ScannedRecords, page.Remaining);
+        Offline = page.OfflinePartitions ?? [];
         foreach (var record in page.Records.Where(record => key != "" || record.Key == "" || record.KeyJson == "\"\""))
         {
             output.Write(record);

@@ -67,6 +67,13 @@ internal static class JsonRecord
                 throw new InvalidDataException("Its value was cut when it was read. Read it again, whole.");
             }
 
+            if (field.Name is "decoded_key" or "decoded_value" or "key_json" or "value_json")
+            {
+                throw new InvalidDataException(
+                    $"Only its bytes would be written, and no change of \"{field.Name}\". Read the records without --decode."
+                );
+            }
+
             if (
                 field.Name
                 is not (
@@ -80,6 +87,12 @@ internal static class JsonRecord
                     or "offset"
                     or "value_bytes"
                     or "truncated"
+                    or "key_schema_id"
+                    or "key_message"
+                    or "key_error"
+                    or "value_schema_id"
+                    or "value_message"
+                    or "value_error"
                 )
             )
             {

@@ -6,7 +6,7 @@ namespace FlyMQ.Cli.Records;
 /// <summary>The batches of one partition that have arrived, and the place in them up to which they are shown.</summary>
 /// <param name="low">The first offset that is wanted.</param>
 /// <param name="high">The offset before which the wanted ones end.</param>
-internal sealed class PartitionFeed(int partition, long low, long high, long end) : IDisposable
+internal sealed class PartitionFeed(int partition, long low, long high, long end, TimeRange times) : IDisposable
 {
     /// <summary>No topic takes a batch that is larger when it is decompressed.</summary>
     private const int MaxOpenedBytes = 256 << 20;
@@ -78,7 +78,7 @@ internal sealed class PartitionFeed(int partition, long low, long high, long end
             for (; records.MoveNext(); (_position, _index) = (start + records.Position, _index + 1))
             {
                 var record = records.Current;
-                if (record.Offset.Value < _low || record.Offset.Value >= high)
+                if (record.Offset.Value < _low || record.Offset.Value >= high || !times.Contains(record.TimestampMs))
                 {
                     continue;
                 }

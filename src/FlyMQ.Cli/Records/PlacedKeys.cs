@@ -6,13 +6,13 @@ using FlyMQ.Client.Admin;
 namespace FlyMQ.Cli.Records;
 
 /// <summary>
-/// Remembers the first keys that <c>produce</c> places, and looks for them in the other partitions of a compacted topic.
-/// Compaction stays within a partition, so a record elsewhere is neither replaced nor deleted.
+/// Looks for the keys that <c>produce</c> places in the other partitions of a compacted topic, and warns once, before
+/// the key is written. Compaction stays within a partition, so a record elsewhere is neither replaced nor deleted.
 /// </summary>
-internal sealed class PlacedKeys
+internal sealed class PlacedKeys(Invocation run, Action<string> warn)
 {
-    /// <summary>Each key takes a search of up to two seconds. Another client's partitioner misplaces most keys, so a few show it.</summary>
-    private const int MaxKeys = 5;
+    /// <summary>All keys are compared with the newest records. So many also get a search, of up to two seconds.</summary>
+    private const int SearchedKeys = 5;
 
     /// <summary>A search's key and partitions stand in its address, of which proxies take 8 KiB.</summary>
     private const int MaxKeyBytes = 1024,
@@ -20,50 +20,89 @@ internal sealed class PlacedKeys
 
     private readonly List<(byte[] Key, int Partition)> _keys = [];
 
+    /// <summary>The partitions in which the keys of the newest records live. Null before the first check.</summary>
+    private ILookup<(string?, string?), int>? _homes;
+    private int _partitions,
+        _searches;
+    private bool _isDone;
+
     public void Add(ReadOnlySpan<byte> key, int partition)
     {
-        if (_keys.Count == MaxKeys || key.Length > MaxKeyBytes)
+        if (!_isDone)
         {
-            return;
+            _keys.Add((key.ToArray(), partition));
         }
-
-        foreach (var known in _keys)
-        {
-            if (key.SequenceEqual(known.Key))
-            {
-                return;
-            }
-        }
-
-        _keys.Add((key.ToArray(), partition));
     }
 
-    /// <returns>A warning about the first key that lives elsewhere; null if none was found.</returns>
-    public async Task<string?> WarningAsync(Invocation run)
+    /// <summary>Checks the keys that were added since the last call.</summary>
+    public async Task CheckAsync()
     {
         try
         {
-            var topic = _keys.Count == 0 ? null : await run.Api.GetAsync<TopicInfo>(TopicCommands.PathOf(run));
-            if (topic is not { Compacted: true, Partitions: > 1 } || !topic.Operations.Contains("Read"))
+            if (_keys.Count > 0 && await WarningAsync() is { } warning)
             {
-                return null;
+                _isDone = true;
+                warn(warning);
             }
-
-            foreach (var (key, partition) in _keys)
-            {
-                if (await FindAsync(run, key, partition, topic.Partitions) is { } found)
-                {
-                    return WarningOf(key, partition, found.Partition, topic.Partitions);
-                }
-            }
-
-            return null;
         }
         catch (ApiException error)
         {
-            // The records are written, so this is no failure of the command.
-            return $"The topic's other partitions could not be searched for these keys. {error.Message}";
+            // The records can be written without the check.
+            _isDone = true;
+            warn($"The topic's other partitions could not be searched for these keys. {error.Message}");
         }
+
+        _keys.Clear();
+    }
+
+    private async Task<string?> WarningAsync()
+    {
+        if (_homes is null)
+        {
+            var topic = await run.Api.GetAsync<TopicInfo>(TopicCommands.PathOf(run));
+            if (topic is not { Compacted: true, Partitions: > 1 } || !topic.Operations.Contains("Read"))
+            {
+                _isDone = true;
+                return null;
+            }
+
+            (_homes, _partitions) = (await HomesAsync(), topic.Partitions);
+        }
+
+        foreach (var (key, partition) in _keys)
+        {
+            foreach (var home in _homes[RecordBytes.ToText(key)].Where(home => home != partition))
+            {
+                return WarningOf(key, partition, home, _partitions);
+            }
+        }
+
+        var searchable = _keys.Where(k => k.Key.Length <= MaxKeyBytes).DistinctBy(k => Convert.ToHexString(k.Key));
+        foreach (var (key, partition) in searchable.Take(SearchedKeys - _searches))
+        {
+            _searches++;
+            if (await FindAsync(run, key, partition, _partitions) is { } found)
+            {
+                return WarningOf(key, partition, found.Partition, _partitions);
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<ILookup<(string?, string?), int>> HomesAsync()
+    {
+        var page = await run.Api.GetAsync<RecordPage>(
+            TopicCommands
+                .PathOf(run, "records")
+                .With("order", "desc")
+                .With("limit", AdminCalls.MaxPerPage)
+                .With("max_value_bytes", 0)
+        );
+        return page
+            .Records.DistinctBy(record => (record.Key, record.KeyEncoding, record.Partition))
+            .Where(newest => newest.Value is not null)
+            .ToLookup(record => (record.Key, record.KeyEncoding), record => record.Partition);
     }
 
     private static async Task<RecordInfo?> FindAsync(Invocation run, byte[] key, int partition, int partitions)

@@ -35,19 +35,19 @@ internal static class ProduceCommand
         var (options, files) = (new ProduceOptions(run), FilesOf(run));
         var (topic, isDryRun) = (run.Get(Names.Topic), run.Get(Inputs.DryRun));
         var encoding = EncodingOptions.AddTo(TopicCommands.PathOf(run, "encode"), run);
-        var keys = new PlacedKeys();
+        var isTyped = run.Terminal.IsInputTerminal && files.Contains(StandardInput);
+        using var progress = new ProgressLine(run.Terminal, isTyped ? TimeSpan.MaxValue : ProgressLine.UsualDelay);
+        var keys = new PlacedKeys(run, warning => Tell($"flymq-cli: {warning}"));
         using var plain = await OpenOutboxAsync(run, options.PartitionerName, keys);
         using var encoder = encoding is null ? null : await EncodingOutbox.OpenAsync(run.Api, encoding, plain);
         var outbox = encoder ?? plain;
         // A broker without the route for batches is older than the registry.
         var subjects = plain is BatchOutbox ? await TopicSubjects.FindAsync(run) : TopicSubjects.None;
-        var isTyped = run.Terminal.IsInputTerminal && files.Contains(StandardInput);
         if (isTyped)
         {
             run.Terminal.Tell("Type the records. Ctrl-D ends.");
         }
 
-        using var progress = new ProgressLine(run.Terminal, isTyped ? TimeSpan.MaxValue : ProgressLine.UsualDelay);
         var hasJsonFiles = options.HasWholeFiles && EncodingOptions.EncodesValues(run);
         var notes = EncodingOptions.NotesOf(run, subjects, Tell);
         var sender = new RecordSender(outbox, Complete, progress, run.Cancellation);
@@ -72,11 +72,6 @@ internal static class ProduceCommand
         {
             Tell(Summary());
             throw;
-        }
-
-        if (await keys.WarningAsync(run) is { } warning)
-        {
-            Tell($"flymq-cli: {warning}");
         }
 
         progress.Clear();

@@ -65,7 +65,8 @@ public sealed record HeaderInfo(
 /// <param name="Next">The <c>cursor</c> that continues after these records. At the end it waits for new ones.</param>
 /// <param name="End">True if nothing is left to read at present. A search may return no records before its end.</param>
 /// <param name="Follow">With <c>order=desc</c>: the cursor for <c>order=asc</c> that gives the records newer than the first page.</param>
-/// <param name="Remaining">The offsets that are left to read.</param>
+/// <param name="ScannedRecords">The records that this page has gone past. The next page counts none of them again.</param>
+/// <param name="Remaining">The offsets that are left to read. An offline partition counts as one.</param>
 public sealed record RecordPage(
     IReadOnlyList<RecordInfo> Records,
     string Next,
@@ -76,9 +77,13 @@ public sealed record RecordPage(
     long Remaining
 )
 {
-    /// <summary>On the first page: how a time or an age in <c>from</c> was read, as a sentence.</summary>
+    /// <summary>On the first page: how a time or an age in <c>from</c> and <c>until</c> was read, as a sentence.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Understood { get; init; }
+
+    /// <summary>The partitions that the page lacks because they have no leader. <see cref="Next"/> keeps their places.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<int>? OfflinePartitions { get; init; }
 }
 
 /// <summary>A record to produce. The JSON of a <see cref="RecordInfo"/> is accepted as it is.</summary>

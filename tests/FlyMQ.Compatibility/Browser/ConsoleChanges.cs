@@ -28,15 +28,24 @@ public sealed class ConsoleChanges
         await tab.GoToAsync("topics/balances/records");
 
         await tab.Button("Produce").First.ClickAsync();
-        await tab.Dialog.Locator("[name=key]").FillAsync("anna");
+        await tab.Dialog.GetByLabel("Key", new() { Exact = true }).FillAsync("anna");
         await tab.Dialog.Locator("[name=partition]").SelectOptionAsync("crc32");
         await tab.SaveAsync("produce-partitioner");
         await tab.SubmitDialogAsync();
         Assert.Equal("anna"u8.ToArray(), Assert.Single(kafka.Read("balances", Home)).Key);
 
-        await tab.SubmitAsync("Produce", ("Key", "anna"));
-        await Expect(tab.Page.Locator(".toasts .warn")).ToContainTextAsync($"also has a record in partition {Home}");
+        await tab.Button("Produce").First.ClickAsync();
+        await tab.Dialog.GetByLabel("Key", new() { Exact = true }).FillAsync("anna");
+        await tab.Dialog.Locator("[type=submit]").ClickAsync();
+        await Expect(tab.Dialog.Locator(".notice")).ToContainTextAsync($"has a record in partition {Home}");
         await tab.SaveAsync("produce-key-elsewhere");
+        Assert.Equal([Home], PartitionsWithRecords());
+
+        await tab.Dialog.Locator("[type=submit]").ClickAsync();
+        await Expect(tab.Rows("anna")).ToHaveCountAsync(2);
+        Assert.NotEqual([Home], PartitionsWithRecords());
+
+        int[] PartitionsWithRecords() => [.. Enumerable.Range(0, 7).Where(p => kafka.Read("balances", p).Count > 0)];
     }
 
     [Fact]

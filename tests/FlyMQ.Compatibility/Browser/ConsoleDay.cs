@@ -20,7 +20,13 @@ public sealed class ConsoleDay
         await using var tab = await ConsoleTab.OpenAsync(broker);
 
         await tab.SubmitAsync("Create topic", ("Name", "orders"), ("Partitions", "1"));
-        await tab.SubmitAsync("Produce", ("Key", "anna"), ("Value", Markup), ("Headers", "source=web"));
+        await tab.SubmitAsync(
+            "Produce",
+            ("Key", "anna"),
+            ("Value", Markup),
+            ("Header name", "source"),
+            ("Header value", "web")
+        );
         var record = Assert.Single(kafka.Read("orders"));
         byte[][] parts = [record.Key, record.Value, record.Headers.GetLastBytes("source")];
         Assert.Equal(["anna", Markup, "web"], parts.Select(Encoding.UTF8.GetString));

@@ -1,104 +1,156 @@
-import { checkbox, field, input, select } from '../components/controls.js';
+import { bytesField } from '../components/bytes-field.js';
+import { field, input, select } from '../components/controls.js';
 import { openForm } from '../components/dialog.js';
 import { toast } from '../components/notice.js';
-import { path, send } from '../lib/api.js';
-import { toBase64, utf8 } from '../lib/bytes.js';
-import { h } from '../lib/dom.js';
-import { count, visible } from '../lib/format.js';
-import { warnOfKeyElsewhere } from './key-elsewhere.js';
+import { get, path, send } from '../lib/api.js';
+import { bytesOf, hex, toBase64, utf8 } from '../lib/bytes.js';
+import { fill, h } from '../lib/dom.js';
+import { count } from '../lib/format.js';
+import { headerRows } from './header-rows.js';
+import { keyElsewhere } from './key-elsewhere.js';
 import { firstEncoding, schemaChoice } from './schema-choice.js';
 
 const CRC32 = 'crc32';
+const PARTS = ['key', 'value'];
+const MAY_BE_WRITTEN = "The record may have been written. Look at the topic's newest records before you send it again.";
 
-const lineOf = (header) => visible(`${header.key}=${header.value ?? ''}`);
+const storedBytes = (record, part) => (record[part] === null ? null : bytesOf(record[part], record[`${part}_encoding`]));
 
-/** A field would show control bytes as boxes, so it gets such a key or value as base64. */
-const forField = (name, record) =>
-  record[name] && !record[`${name}_encoding`] && /[^\P{Cc}\t\n\r]/u.test(record[name])
-    ? { [name]: toBase64(utf8(record[name])), [`${name}_encoding`]: 'base64' }
-    : null;
+/** A key and a value, of a record or a header, as the API takes them. */
+const inBase64 = ({ key, value }) => ({
+  key: key && toBase64(key),
+  key_encoding: 'base64',
+  value: value && toBase64(value),
+  value_encoding: 'base64',
+});
 
-/** Produces one record. With `original`, the form starts as a copy of that record. */
-export async function openProduce(topic, original = { key: null, value: '', headers: [] }) {
-  original = { ...original, ...forField('key', original), ...forField('value', original) };
-  const area = (rows, text, placeholder) => h('textarea', { rows, placeholder, spellcheck: 'false' }, text);
+const partitionsOf = (topic) => [
+  ['', 'By key (Java)'],
+  [CRC32, 'By key (librdkafka)'],
+  ...Array.from({ length: topic.partitions }, (_, i) => [i, i]),
+];
+
+/**
+ * Produces one record. With `original`, the form starts as a copy of that record.
+ * @param {Record<string, any>} topic
+ * @param {Record<string, any>} [original]
+ * @param {{key_as?: string|null, value_as?: string|null}} [views] Those of the list.
+ */
+export async function openProduce(topic, original = { key: null, value: '', headers: [] }, views = {}) {
+  const isCopy = 'offset' in original;
   const target = input('topic', { value: topic.name, required: true });
-  const key = input('key', { value: original.key_json ?? original.key, placeholder: 'none' });
-  const value = area(8, original.value_json ?? original.value, '{"hello": "world"}');
-  const headers = area(2, original.headers.map(lineOf).join('\n'), 'name=value');
-  const partitions = [['', 'By key (Java)'], [CRC32, 'By key (librdkafka)'], ...Array.from({ length: topic.partitions }, (_, i) => [i, i])];
-  const partition = select('partition', partitions, original.partition ?? '');
-  const tombstone = checkbox('tombstone', 'No value (a tombstone)', {
-    checked: original.value === null,
-    onchange: (event) => (value.disabled = event.target.checked),
-  });
-  value.disabled = original.value === null;
+  const partition = select('partition', partitionsOf(topic), original.partition ?? '');
+  const isByKey = () => partition.value === '' || partition.value === CRC32;
 
-  // A browser changes the line ends in a field, and a header's line cannot hold every byte. So an unedited field is
-  // taken from the original.
-  const shown = new Map([key, value, headers].map((control) => [control, control.value]));
-  const isEdited = (control) => control.value !== shown.get(control);
-  const labelOf = (name, encoding) => (encoding ? `${name} (${encoding})` : name);
-
-  // A part that was decoded is shown as JSON. It keeps its bytes while neither it nor its schema is changed.
+  // A part that was decoded is edited as JSON. It keeps its bytes while neither it nor its schema is changed.
+  const fieldOf = (label, part, look) =>
+    original[`${part}_json`]
+      ? bytesField(label, utf8(original[`${part}_json`]), look)
+      : bytesField(label, storedBytes(original, part), { ...look, view: views[`${part}_as`] });
+  const fields = {
+    key: fieldOf('Key', 'key', { placeholder: 'none' }),
+    value: fieldOf('Value', 'value', { rows: 8, placeholder: '{"hello": "world"}', absent: 'No value (a tombstone)' }),
+  };
   const schemas = {
     key: schemaChoice('key', topic.name, await firstEncoding('key', topic.name, original)),
     value: schemaChoice('value', topic.name, await firstEncoding('value', topic.name, original)),
   };
-  const encodingOf = (part) => (original[`${part}_json`] ? undefined : original[`${part}_encoding`]);
-  const isNew = (part, control) => !('offset' in original) || isEdited(control) || schemas[part].isChanged();
+  const headers = headerRows(original.headers);
+  let followed = { name: topic.name, done: Promise.resolve(topic) };
+  let warnedOf;
 
-  const isByKey = () => partition.value === '' || partition.value === CRC32;
-
-  async function onSubmit() {
-    const record = {
-      key: isNew('key', key) ? key.value || null : original.key,
-      key_encoding: isNew('key', key) ? encodingOf('key') : original.key_encoding,
-      value: value.disabled ? null : isNew('value', value) ? value.value : (original.value ?? ''),
-      value_encoding: isNew('value', value) ? encodingOf('value') : original.value_encoding,
-      headers: isEdited(headers) ? headers.value.split('\n').filter(Boolean).map(headerOf) : original.headers,
-      partition: isByKey() ? null : Number(partition.value),
-    };
-    const query = {
-      ...(partition.value === CRC32 && { partitioner: CRC32 }),
-      ...(isNew('key', key) && schemas.key.read()),
-      ...(isNew('value', value) && schemas.value.read()),
-    };
-    const {
-      records: [written],
-    } = await send('POST', path`topics/${target.value}/records`, { query, body: { records: [record] } });
-    toast(`Produced to partition ${written.partition} at offset ${count(written.offset)}`);
-    dispatchEvent(new Event('produced'));
-    if (isByKey() && record.key !== null) void warnOfKeyElsewhere(target.value, written);
+  /** Gives the named topic, once the form has its partitions and schemas. */
+  function followTopic() {
+    const name = target.value;
+    if (followed.name !== name) followed = { name, done: adopt(name) };
+    return followed.done;
   }
 
-  /** A line that is as it was keeps its header, which may be binary. */
-  function headerOf(line) {
-    const [name, ...rest] = line.split('=');
-    const same = original.headers.find((header) => lineOf(header) === line);
-    return same ?? { key: name, value: rest.length ? rest.join('=') : null };
+  async function adopt(name) {
+    try {
+      const found = await get(path`topics/${name}`);
+      // A copy keeps the schema of its bytes.
+      const encodings = await Promise.all(PARTS.map((part) => (isCopy ? null : firstEncoding(part, name, original))));
+      if (followed.name !== name) return found;
+      fill(partition, [...select('', partitionsOf(found), partition.value).options]);
+      PARTS.forEach((part, i) => original[`${part}_json`] || schemas[part].suggest(name, encodings[i]));
+      return found;
+    } catch (error) {
+      if (followed.name === name) followed = {};
+      throw error;
+    }
+  }
+
+  /** Sets the record's key or value, and the header that names its schema. */
+  async function complete(record, part, name) {
+    if (isCopy && !fields[part].isEdited() && !schemas[part].isChanged()) return;
+    const [bytes, schema] = [fields[part].read(), schemas[part].read()];
+    record[part] = part === 'key' && !fields.key.control.value ? null : bytes;
+    if (record[part] === null) return;
+    const isOfSchema = (header) => hex(header.key) === hex(utf8(`__${part}_schema_id`));
+    if (!schema[`${part}_subject`]) {
+      // Readers would take the JSON for bytes of that schema.
+      if (original[`${part}_json`]) record.headers = record.headers.filter((header) => !isOfSchema(header));
+      return;
+    }
+
+    const header = record.headers.findLast(isOfSchema);
+    const { records, error } = await send('POST', path`topics/${name}/encode`, {
+      query: { ...schema, schema_in_header: Boolean(header) },
+      body: { records: [inBase64({ key: null, value: null, [part]: bytes })] },
+    });
+    if (error) throw new Error(error);
+    record[part] = storedBytes(records[0], part);
+    // The record's own header may name the same schema in another way.
+    const hasOwnSchema = original[`${part}_json`] && schema[`${part}_version`] && !schemas[part].isChanged();
+    if (header && !hasOwnSchema) header.value = storedBytes(records[0].headers[0], 'value');
+  }
+
+  async function onSubmit() {
+    const found = await followTopic();
+    const record = { key: storedBytes(original, 'key'), value: storedBytes(original, 'value'), headers: headers.read() };
+    for (const part of PARTS) await complete(record, part, found.name);
+    const sent = { ...inBase64(record), headers: record.headers.map(inBase64), partition: isByKey() ? null : Number(partition.value) };
+    const query = { partitioner: partition.value === CRC32 ? CRC32 : null };
+    const produce = async (more) =>
+      (await send('POST', path`topics/${found.name}/records`, { query: { ...query, ...more }, body: { records: [sent] } })).records[0];
+
+    const placing = JSON.stringify([found.name, sent.key, partition.value]);
+    if (isByKey() && warnedOf !== placing) {
+      const warning = await keyElsewhere(found, record.key, async () => (await produce({ dry_run: true })).partition);
+      warnedOf = placing;
+      if (warning) throw new Error(`Nothing is written yet. ${warning}`);
+    }
+
+    try {
+      const written = await produce();
+      toast(`Produced to partition ${written.partition} at offset ${count(written.offset)}`);
+    } catch (error) {
+      // The broker's own refusals say what has become of the record. A proxy's do not.
+      const isLost = !error.status || (error.status >= 500 && error.message.startsWith('The answer was'));
+      throw isLost ? new Error(`No answer came from the broker. ${MAY_BE_WRITTEN}`, { cause: error }) : error;
+    } finally {
+      dispatchEvent(new Event('produced'));
+    }
   }
 
   // The copy's partition does not fit another topic or key.
-  if ('offset' in original) target.oninput = key.oninput = () => (partition.value = isByKey() ? partition.value : '');
+  if (isCopy) target.oninput = fields.key.element.oninput = () => (partition.value = isByKey() ? partition.value : '');
+  // Producing tells of a topic that cannot be read.
+  target.onchange = () => target.value && followTopic().catch(() => null);
   openForm({
-    title: original.offset === undefined ? 'Produce a record' : 'Send a record again',
+    title: isCopy ? 'Send a record again' : 'Produce a record',
     isWide: true,
     fields: [
-      h(
-        'div.fields',
-        field('Topic', target),
-        field(labelOf('Key', encodingOf('key')), key),
-        field('Partition', partition),
-      ),
-      field(labelOf('Value', encodingOf('value')), value),
-      tombstone,
+      h('div.fields', field('Topic', target), field('Partition', partition)),
+      fields.key.element,
+      fields.value.element,
       schemas.value.element,
       schemas.key.element,
-      field('Headers', headers, 'One on each line.'),
+      headers.element,
     ],
     submit: 'Produce',
     onSubmit,
   });
-  value.focus();
+  fields.value.control.focus();
 }

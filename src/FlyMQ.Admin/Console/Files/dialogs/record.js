@@ -30,7 +30,7 @@ export function openRecord(topic, record, loadWhole, { key_as, value_as, isolati
   async function sendAgain() {
     const found = await whole;
     drawer.close();
-    await openProduce(topic, found);
+    await openProduce(topic, found, { key_as, value_as });
   }
 
   const address = href(['topics', topic.name, 'records'], { partition, from: offset, key_as, value_as, isolation });

@@ -7,6 +7,7 @@ import { h } from '../lib/dom.js';
  * @property {HTMLElement} element
  * @property {() => Record<string, string>} read Gives the parameters of the API.
  * @property {() => boolean} isChanged Whether the user has chosen something else than at first.
+ * @property {(topic: string, encoding: Encoding|null) => void} suggest Starts anew for a topic, unless the user has typed a subject.
  */
 
 /** @typedef {{subject: string, version?: number, message?: string}} Encoding */
@@ -48,10 +49,9 @@ export async function firstEncoding(part, topic, record) {
  * @returns {SchemaChoice}
  */
 export function schemaChoice(part, topic, encoding) {
-  const isOn = encoding !== null;
-  const subject = input(`${part}_subject`, { value: encoding?.subject ?? `${topic}-${part}`, required: true });
-  const version = input(`${part}_version`, { value: encoding?.version, type: 'number', min: 1, placeholder: 'latest' });
-  const message = input(`${part}_message`, { value: encoding?.message, placeholder: 'first' });
+  const subject = input(`${part}_subject`, { required: true });
+  const version = input(`${part}_version`, { type: 'number', min: 1, placeholder: 'latest' });
+  const message = input(`${part}_message`, { placeholder: 'first' });
   const inputs = /** @type {HTMLInputElement[]} */ ([subject, version, message]);
   const fields = h(
     'div.fields',
@@ -69,8 +69,27 @@ export function schemaChoice(part, topic, encoding) {
   /** @param {{target: HTMLInputElement}} event */
   const onchange = ({ target }) => show(target.checked);
   const read = () => Object.fromEntries(fields.hidden ? [] : inputs.map((control) => [control.name, control.value]));
-  show(isOn);
-  const first = JSON.stringify(read());
-  const box = checkbox(`${part}_encoded`, `Encode the ${part} with a schema`, { checked: isOn, onchange });
-  return { element: h('div', box, fields), read, isChanged: () => JSON.stringify(read()) !== first };
+  const box = checkbox(`${part}_encoded`, `Encode the ${part} with a schema`, { onchange });
+  let first = '';
+  const isChanged = () => JSON.stringify(read()) !== first;
+
+  /** @type {SchemaChoice['suggest']} */
+  function start(name, given) {
+    const values = [given?.subject ?? `${name}-${part}`, given?.version ?? '', given?.message ?? ''];
+    inputs.forEach((control, i) => (control.value = String(values[i])));
+    /** @type {HTMLInputElement} */ (box.firstChild).checked = given !== null;
+    show(given !== null);
+    first = JSON.stringify(read());
+    suggested = inputs[0].value;
+  }
+
+  /** @type {SchemaChoice['suggest']} */
+  function suggest(name, given) {
+    // A subject that the user has typed stays. The former topic's never does.
+    if (fields.hidden || inputs[0].value === suggested) start(name, given);
+  }
+
+  let suggested = '';
+  start(topic, encoding);
+  return { element: h('div', box, fields), read, isChanged, suggest };
 }

@@ -1,10 +1,10 @@
 // The page's state is in the address, after the #. So an address can be shared, also behind a proxy's path.
 
-/** The parameters that have a value, as a query with its question mark. */
+/** The parameters that have a value, as a query with its question mark. An array repeats its parameter. */
 export function queryText(query) {
-  const given = Object.entries(query ?? {}).filter(
-    ([, value]) => value !== undefined && value !== null && value !== '',
-  );
+  const given = Object.entries(query ?? {})
+    .flatMap(([name, values]) => [values].flat().map((value) => [name, value]))
+    .filter(([, value]) => value !== undefined && value !== null && value !== '');
   return given.length ? `?${new URLSearchParams(given)}` : '';
 }
 
@@ -15,6 +15,9 @@ export function currentRoute() {
   const [, path, query] = location.hash.match(/^#?\/?([^?]*)\??(.*)$/s);
   return { parts: path.split('/').map(decode), query: Object.fromEntries(new URLSearchParams(query)) };
 }
+
+/** All values of a parameter that the address may repeat. */
+export const repeated = (name) => new URLSearchParams(location.hash.replace(/^[^?]*/, '')).getAll(name);
 
 export function go(parts, query) {
   const address = href(parts, query);

@@ -15,7 +15,7 @@ const REQUESTS_IN_A_ROW = 5;
  * An export has the bytes alone, so that it can be produced again.
  * @type {(name: string, value: unknown) => unknown}
  */
-const withoutDecoded = (name, value) => (/_(json|schema_id|error)$/.test(name) ? undefined : value);
+const withoutDecoded = (name, value) => (/_(json|schema_id|message|error)$/.test(name) ? undefined : value);
 
 /** The records of a topic that match what the page's address asks for, as far as they have been read. */
 export class RecordSearch {
@@ -25,18 +25,21 @@ export class RecordSearch {
   isAtEnd = false;
   /** How the broker has read a time or an age. */
   understood;
+  /** The partitions without a leader, which the list lacks. */
+  offline = [];
   #address;
   #query;
   #next;
   #follow;
 
-  /** @param {Object<string, string>} query The parameters of the page's address. */
+  /** @param {Object<string, string|string[]>} query The parameters of the page's address. */
   constructor(topic, query) {
-    const names = [...SEARCHES, 'partition', 'from', 'ignore_case', 'isolation', 'key_as', 'value_as'];
+    const names = [...SEARCHES, 'partition', 'from', 'until', 'ignore_case', 'isolation', 'key_as', 'value_as'];
     this.#address = path`topics/${topic}/records`;
     this.#query = { ...Object.fromEntries(names.map((name) => [name, query[name]])), decode: true };
     this.isNewestFirst = !query.from;
-    this.isFiltered = SEARCHES.some((name) => query[name]);
+    this.isFiltered = SEARCHES.some((name) => query[name].length > 0);
+    this.canFollow = !query.from && !query.until;
   }
 
   get hasRead() {
@@ -53,18 +56,24 @@ export class RecordSearch {
       this.scanned += page.scanned_records;
       this.#follow ??= page.follow;
       this.understood ??= page.understood;
-      [this.#next, this.isAtEnd, this.remaining] = [page.next, page.end, page.remaining];
+      this.offline = page.offline_partitions ?? [];
+      this.remaining = page.remaining - this.offline.length;
+      [this.#next, this.isAtEnd] = [page.next, this.remaining === 0];
       onProgress?.();
-      if (page.end) break;
+      if (this.isAtEnd) break;
     }
   }
 
   /**
    * Puts the records that have arrived since the last call in front.
-   * @returns {Promise<boolean>} False if the search should start anew, because it has fallen behind or grown too long.
+   * @returns {Promise<boolean>} False if the search should start anew, because it has fallen behind or grown too long,
+   *   or a partition has gone or come back.
    */
   async readNew(signal) {
-    const page = await this.#read({ order: 'asc', cursor: this.#follow, limit: PAGE_SIZE }, signal);
+    // Without a wait, the broker would wait for offline partitions.
+    const query = { order: 'asc', cursor: this.#follow, limit: PAGE_SIZE, wait_ms: 1 };
+    const page = await this.#read(query, signal);
+    if (String(page.offline_partitions ?? []) !== String(this.offline)) return false;
     this.#follow = page.next;
     this.records.unshift(...page.records.reverse());
     this.scanned += page.scanned_records;
@@ -81,21 +90,22 @@ export class RecordSearch {
     return found;
   }
 
-  /** Saves all matching records as JSON Lines, the oldest first. */
+  /** Saves all matching records as JSON Lines, the oldest first. Gives their number, and the partitions that it lacks. */
   async exportAll(name, signal) {
     const parts = [];
     let [page, records, chars] = [null, 0, 0];
     do {
-      const query = { ...this.#query, decode: this.isFiltered, until: 'latest', limit: 10_000, cursor: page?.next };
+      const until = this.#query.until || 'latest';
+      const query = { ...this.#query, decode: this.isFiltered, until, limit: 10_000, cursor: page?.next };
       page = await get(this.#address, query, signal);
       parts.push(page.records.map((record) => `${JSON.stringify(record, withoutDecoded)}\n`).join(''));
       records += page.records.length;
       chars += parts.at(-1).length;
       if (chars > EXPORT_CHARS)
         throw new Error('An export may have 100 MB. Narrow the search, or use flymq-cli consume.');
-    } while (!page.end);
+    } while (page.remaining > (page.offline_partitions?.length ?? 0));
     download(name, new Blob(parts, { type: 'application/jsonl' }));
-    return records;
+    return { records, offline: page.offline_partitions ?? [] };
   }
 
   #read(query, signal) {

@@ -1,6 +1,6 @@
 import { button } from '../../components/controls.js';
 import { card, command, empty, muted, slot } from '../../components/layout.js';
-import { toast } from '../../components/notice.js';
+import { notice, toast } from '../../components/notice.js';
 import { previewOf } from '../../components/payload.js';
 import { opener, table } from '../../components/table.js';
 import { openRecord } from '../../dialogs/record.js';
@@ -9,9 +9,9 @@ import { fill, h, update } from '../../lib/dom.js';
 import { amount, bytes, count, dateTime, NONE, plural } from '../../lib/format.js';
 import { live } from '../../lib/live.js';
 import { may } from '../../lib/me.js';
-import { rememberQuery } from '../../lib/router.js';
+import { queryText, rememberQuery, repeated } from '../../lib/router.js';
 import { heldNotice } from './held-records.js';
-import { recordFilters } from './record-filters.js';
+import { recordFilters, SEARCHES } from './record-filters.js';
 import { RecordSearch } from './record-search.js';
 
 const LONG_OPEN_MS = 3000;
@@ -19,10 +19,10 @@ const LONG_OPEN_MS = 3000;
 /** The record browser. */
 export function recordsTab(page, topic) {
   const [body, foot, summary] = [slot('.records'), h('div.card-foot'), h('span.muted', { role: 'status' })];
-  const follow = button('Follow', () => start({ ...query, follow: query.follow ? null : 'true' }), {
+  const follow = button('Follow', () => start({ ...(filters.read() ?? query), follow: query.follow ? null : 'true' }), {
     symbol: 'tower-broadcast',
   });
-  const held = h('div.held');
+  const [held, lacking] = [h('div.held'), h('div.held')];
   let query, search, stopped, open;
 
   function start(newQuery) {
@@ -33,10 +33,11 @@ export function recordsTab(page, topic) {
     fill(page.problems);
     fill(summary, 'Reading…');
     search = new RecordSearch(topic.name, query);
-    follow.hidden = !search.isNewestFirst;
+    follow.hidden = !search.canFollow;
     follow.ariaPressed = String(isFollowing());
     open = [];
     fill(held);
+    fill(lacking);
     live({ ...page, signal: signal() }, load, isFollowing() ? 1000 : Infinity);
   }
 
@@ -44,12 +45,14 @@ export function recordsTab(page, topic) {
   async function load(cancel) {
     if (query.isolation !== 'read_uncommitted') {
       const asked = { partition: query.partition, limit: 10_000 };
-      const { items } = await get(path`topics/${topic.name}/open-transactions`, asked, cancel);
+      const ask = () => get(path`topics/${topic.name}/open-transactions`, asked, cancel);
+      // A partition whose leader has just died is left out once the cluster knows that.
+      const { items } = await ask().catch((error) => (error.status === 503 ? ask() : Promise.reject(error)));
       // A follower sees the records of a short transaction a moment later anyway.
       open = items.filter((one) => !isFollowing() || (one.age_ms ?? Infinity) > LONG_OPEN_MS);
       update(
         held,
-        heldNotice(open, () => filters.elements.isolation.click()),
+        heldNotice(open, () => filters.form.elements.isolation.click()),
       );
     }
     await (search.hasRead ? readNew(cancel) : readMore(cancel));
@@ -68,11 +71,12 @@ export function recordsTab(page, topic) {
   }
 
   const signal = () => AbortSignal.any([page.signal, stopped.signal]);
-  const isFollowing = () => Boolean(query.follow) && search.isNewestFirst;
+  const isFollowing = () => Boolean(query.follow) && search.canFollow;
 
   function show({ isBusy } = {}) {
     if (!search.hasRead) return [summary, body, foot].forEach((part) => fill(part));
-    const { records, isFiltered, isAtEnd, scanned, remaining } = search;
+    const { records, isFiltered, isAtEnd, scanned, remaining, offline } = search;
+    update(lacking, offline.length > 0 && notice('warn', lackOf(offline, 'list')));
     const onOpen = (record) => openRecord(topic, record, () => search.whole(record, page.signal), query);
     const key = ({ partition, offset }) => `${partition}:${offset}`;
     update(body, records.length ? table(columns(onOpen, query), records, { key }) : nothing(isBusy));
@@ -96,7 +100,8 @@ export function recordsTab(page, topic) {
     if (!search.isAtEnd) return empty('magnifying-glass', isBusy ? 'Searching…' : 'Nothing found so far');
     if (isFollowing())
       return empty('tower-broadcast', 'Waiting for records', 'New records appear here as they arrive.');
-    if (search.isFiltered || query.from || query.partition)
+    if (search.offline.length > 0) return empty('inbox', 'No record in the other partitions');
+    if (search.isFiltered || query.from || query.until || query.partition)
       return empty(
         'magnifying-glass',
         'No record matches',
@@ -113,19 +118,36 @@ export function recordsTab(page, topic) {
       : empty('inbox', 'No records yet');
   }
 
-  const save = async () =>
-    toast(`Exported ${plural(await search.exportAll(`${topic.name}.jsonl`, page.signal), 'record')}`);
+  // What is typed counts, also if nobody has pressed Search. So the list shows what the file has.
+  async function save() {
+    const typed = filters.read();
+    if (!typed) return;
+    const chosen = { ...typed, follow: query.follow };
+    if (queryText(chosen) !== queryText(query)) start(chosen);
+    const { records, offline } = await search.exportAll(`${topic.name}.jsonl`, page.signal);
+    const done = `Exported ${plural(records, 'record')}`;
+    if (offline.length > 0) toast(`${done}. ${lackOf(offline, 'file')}`, 'warn');
+    else toast(done);
+  }
+
   addEventListener('produced', () => start(query), { signal: page.signal });
-  const filters = recordFilters(topic, page.query, (chosen) => start({ ...chosen, follow: query.follow }));
-  start(page.query);
+  const first = { ...page.query, ...Object.fromEntries(SEARCHES.map((name) => [name, repeated(name).filter(Boolean)])) };
+  const filters = recordFilters(topic, first, (chosen) => start({ ...chosen, follow: query.follow }));
+  start(first);
   return card(null, [
-    filters,
+    filters.form,
+    lacking,
     held,
     h('div.toolbar.record-tools', summary, h('div.row.push', follow, button('Export', save, { symbol: 'download' }))),
     body,
     foot,
   ]);
 }
+
+const lackOf = (offline, what) =>
+  offline.length === 1
+    ? `Partition ${offline[0]} is offline. The ${what} lacks its records.`
+    : `The partitions ${offline.join(', ')} are offline. The ${what} lacks their records.`;
 
 const columns = (open, { key_as, value_as }) => [
   { title: 'Time', kind: 'tight', cell: (record) => opener(timeOf(record), () => open(record)) },
