@@ -36,6 +36,15 @@ internal sealed class Promotion
     public Promotion(AdminCall call, ClusterImage image, MirrorImage mirror, PromoteMirror body)
     {
         (_call, _image, _mirror, _body) = (call, image, mirror, body);
+        if (body is { KeepPartialTransactions: true, Force: false })
+        {
+            throw ApiException.Of(
+                ErrorCode.InvalidRequest,
+                "",
+                "Only a forced promotion can keep parts of transactions."
+            );
+        }
+
         var own = mirror.TopicIds.Select(id => image.TopicsById[id]).ToDictionary(topic => topic.Name);
         var known = own.Keys.Union(mirror.Ended.Where(e => e.Value == MirrorEnd.Promoted).Select(e => e.Key)).ToList();
         if (body.Topics?.Except(known).ToList() is [var unknown, ..])

@@ -18,6 +18,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
     public const string Reason = "source_still_written";
 
     private const int ShortestPauseMs = 2000,
+        FailureMs = 10_000,
         LongestPauseMs = 30_000,
         MsOfPartition = 5,
         BytesOfFetch = 1 << 20;
@@ -45,7 +46,9 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
             {
                 await TickAsync(mirror);
                 var pauseMs = mirror.Promoted.Values.Sum(topic => (long)topic.Ends.Length) * MsOfPartition;
-                var pause = TimeSpan.FromMilliseconds(Math.Clamp(pauseMs, ShortestPauseMs, LongestPauseMs));
+                var pause = TimeSpan.FromMilliseconds(
+                    Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
+                );
                 await Task.Delay(pause, Parts.Time, stopping);
             }
         }

@@ -310,6 +310,16 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     /// <returns>Why it cannot be read. Nothing is written if retention or compaction has taken the batch.</returns>
     private string? ReadLastBatch(ArrayBufferWriter<byte> last)
     {
+        var view = Partition.View;
+        if (_proofEnd <= Partition.Log.StartOffset && _proofEnd > view.LogStartOffset && view.Tier is { } tier)
+        {
+            // Local retention has taken it. If the bucket fails, the copy goes on without a proof.
+            var tiered = tier.Remote.Read(_proofEnd - 1, _proofEnd, 0, true);
+            using var batch = tiered.Records;
+            batch?.CopyTo(last);
+            return tiered.IsLoading ? "It is on its way from the bucket." : null;
+        }
+
         var read = Partition.Log.Read(_proofEnd - 1, _proofEnd, maxBytes: 0, atLeastOneBatch: true);
         using var records = read.Records;
         try

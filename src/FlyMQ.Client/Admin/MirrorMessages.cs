@@ -177,7 +177,7 @@ internal sealed record PromoteMirror(
     IReadOnlyList<string>? Topics = null,
     bool Force = false,
     int QuietSeconds = 2,
-    bool KeepPartialTransactions = false
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool KeepPartialTransactions = false
 );
 
 /// <param name="Done">True if all the topics are writable. In a dry run: if nothing is in the way.</param>

@@ -2,6 +2,7 @@ using System.Net;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Client.Admin;
+using FlyMQ.Server.Tests.Buckets;
 using Wire = FlyMQ.Broker.Tests.Running.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
@@ -37,6 +38,31 @@ public sealed class PromotionProofTests
 
         async Task<long?> StartOfAsync(string topic) =>
             (await copy.Api.ListAsync<PartitionInfo>($"topics/{topic}/partitions"))[0].StartOffset;
+    }
+
+    [Fact]
+    public async Task The_bucket_keeps_what_the_source_has_and_gives_the_last_batch_for_the_proof()
+    {
+        using var store = new WatchedStore();
+        await using var both = await TwoBrokers.StartAsync();
+        await using var copy = await new TieredNode(store, ("storage.retention_check_interval_ms", "20")).StartAsync();
+        // The records are years old, and the source looks at its retention only every five minutes.
+        await both.Source.CreateAsync("orders", 1, ("retention.ms", "60000"), ("segment.ms", "1"));
+        await both.Source.Kafka.ProduceAsync("orders", [(0, 1_000_000_000_000, null, "a")]);
+        await copy.Api.AskAsync<MirrorPlan>("POST mirrors", new CreateMirror("old", both.Login));
+        await copy.Api.UntilAsync<MirrorStatus>("mirrors/old", status => status.Topics.Count == 1);
+        await copy.Api.ChangeAsync(
+            "PATCH topics/orders/configs",
+            """{"configs": {"remote.storage.enable": "true", "local.retention.ms": "1"}}"""
+        );
+        await copy.UntilLedAsync("orders");
+        await TieredNode.UntilAsync(() => copy.Tiers.Logs().Single().Partition.Log.StartOffset.Value == 1, "the disk");
+        await copy.EndAsync();
+        await copy.StartAsync();
+
+        await copy.Api.UntilAsync<MirrorStatus>("mirrors/old", status => status.Mirror.LagSeconds == 0);
+        Assert.Equal("a"u8.ToArray(), copy.Kafka.Read("orders", 0, 1)[0].Message.Value);
+        Assert.Empty(await TwoBrokers.PromoteAsync(copy.Api, new PromoteMirror(QuietSeconds: 0)));
     }
 
     [Fact]

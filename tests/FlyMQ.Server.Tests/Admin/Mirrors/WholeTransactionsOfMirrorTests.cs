@@ -53,6 +53,8 @@ public sealed class WholeTransactionsOfMirrorTests
         await using var both = await TwoBrokers.StartAsync();
         await CopyUnevenlyAsync(both, both.Copy.Api, both.Copy.Kafka, version2: true);
 
+        var unforced = new PromoteMirror(KeepPartialTransactions: true);
+        await both.Copy.Api.RefusesAsync("POST mirrors/old/promotion", unforced, 400, "Only a forced promotion");
         var warnings = await both.PromoteAsync(Forced with { KeepPartialTransactions = true });
 
         Assert.Equal(["1", "2", "plain", "3"], Committed(both.Copy.Kafka, "debits"));
@@ -92,7 +94,8 @@ public sealed class WholeTransactionsOfMirrorTests
     {
         using var store = new WatchedStore();
         await using var both = await TwoBrokers.StartAsync();
-        await using var copy = await new TieredNode(store, ("tiering.backup", "true")).StartAsync();
+        await using var copy = await new TieredNode(store).StartAsync();
+        (await copy.CliAsync("cluster alter --config backup.enable=true")).Succeeded();
         await CopyUnevenlyAsync(both, copy.Api, copy.Kafka, version2: true);
         await copy.UntilSavedAsync("debits", end: 2);
 
