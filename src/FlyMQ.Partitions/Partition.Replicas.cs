@@ -249,6 +249,8 @@ public sealed partial class Partition
             return new CleaningLimits(Offset.Min(DecidedBelow(_view), uploaded), _view.HighWatermark, others)
             {
                 Goal = goal,
+                UndecidedFromProducer =
+                    _assignment?.Isr.Contains(_assignment.Self) == false ? Mirroring.MirroredProducers.First : null,
                 Withdrawn = _view.Aborted.Withdrawn is { IsEmpty: false } withdrawn ? withdrawn : null,
                 KeepsTransactions = keepsTransactions,
                 IsCleanedInBucket = remote?.Cleaning is not null && bounds is { IsBackup: false },

@@ -10,7 +10,7 @@ namespace FlyMQ.Partitions.Mirroring;
 /// </summary>
 internal readonly record struct MirroredProducers(long Salt)
 {
-    private const long First = 1L << 62;
+    public const long First = 1L << 62;
 
     public static MirroredProducers Of(string sourceClusterId) =>
         new(BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(sourceClusterId))));

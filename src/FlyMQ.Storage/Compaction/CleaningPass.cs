@@ -131,7 +131,10 @@ internal sealed class CleaningPass(
                     continue;
                 }
 
-                if (header.IsTransactional && !transactions.TryDecide(header))
+                if (
+                    header.IsTransactional
+                    && (header.ProducerId >= limits.UndecidedFromProducer || !transactions.TryDecide(header))
+                )
                 {
                     return Offset.Max(header.BaseOffset, plan.DirtyFrom);
                 }

@@ -44,14 +44,6 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         repeat(4000, _source.EvictSessions);
         repeat(_world.Any(2000, 100_000), () => Update(isPaused: _world.Chance(0.3), _world.Any(0, 0, 3000)));
         repeat(300, Probe);
-        if (_world.Chance(0.5))
-        {
-            cluster.Quorum.Commit(
-                new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(cluster.Quorum.Topic!.Id, [])])
-            );
-            repeat(_world.Any(500, 5000), Save);
-        }
-
         // A proof needs the last batch on both sides, so only logs that keep it are cut.
         if (cluster.Settings is { RetentionShare: 0, Compaction: null, Tiering: null } && _world.Chance(0.4))
         {
@@ -61,6 +53,14 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         if (_world.Chance(0.5))
         {
             _world.After(_world.Random.Next(lastsMs), Promote);
+        }
+
+        if (_world.Chance(0.5))
+        {
+            cluster.Quorum.Commit(
+                new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(cluster.Quorum.Topic!.Id, [])])
+            );
+            repeat(_world.Any(500, 5000), Save);
         }
     }
 

@@ -36,12 +36,11 @@ internal sealed class RandomBackups(SimulatedCluster cluster)
             yield break;
         }
 
-        // A mirror's backup ends before its first open transaction.
-        var ends = Array.ConvertAll(cluster.Ledgers, ledger =>
-            topic!.Mirror is null
-                ? ledger.End
-                : process.Local.Open[ledger.Partition]?.View.LastStableOffset ?? Offset.Zero
-        );
+        // A mirror's backup ends before its first open transaction, and at its savepoint.
+        var ends = Array.ConvertAll(cluster.Ledgers, ledger => topic!.Mirror is null ? ledger.End
+            : process.Local.Open[ledger.Partition] is { View.LastStableOffset: var stable } partition
+                ? Offset.Min(stable, partition.Mirror?.UnsavedFrom ?? stable)
+            : Offset.Zero);
         var backup = new Backup(process.Tiering!.Tiers).RunAsync(Backup.PartitionsOf([topic]), 3000, default);
         var isUnchanged = true;
         yield return Wait.Until(() =>
