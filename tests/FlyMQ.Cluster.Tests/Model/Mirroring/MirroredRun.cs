@@ -72,7 +72,14 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
         cluster.Mend();
         if (Mark is { IsPromoting: false })
         {
-            Await(() => cluster.Ledgers.All(IsCopiedOrStopped), "The copy neither reaches its source nor stops");
+            Await(
+                () =>
+                {
+                    Save();
+                    return cluster.Ledgers.All(IsCopiedOrStopped);
+                },
+                "The copy neither reaches its source nor stops"
+            );
             Promote();
         }
 
@@ -135,7 +142,7 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
             let view = process.Local.Open[ledger.Partition]?.View
             where view is { IsLeader: true }
             select (ledger.Partition, view.LastStableOffset.Value, view.HighWatermark.Value);
-        if (Mark is { IsPromoting: false })
+        if (Mark is { IsPromoting: false, Savepoint: not null })
         {
             cluster.Quorum.Commit(new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(topic.Id, [.. moved])]));
         }
