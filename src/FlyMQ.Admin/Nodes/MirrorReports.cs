@@ -3,6 +3,7 @@ using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Mirroring;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -77,7 +78,9 @@ internal static class MirrorReports
                             topic.Name,
                             i,
                             view.HighWatermark.Value,
-                            view.LastStableOffset.Value,
+                            partition.HasTransactions
+                                ? CopiedTransactions.StableIn(view).Value
+                                : view.LastStableOffset.Value,
                             known?.SourceEnd >= 0 ? known.SourceEnd : null,
                             known?.LagMs >= 0 ? known.LagMs : null,
                             known?.Error,

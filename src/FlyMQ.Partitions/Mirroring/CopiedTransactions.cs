@@ -23,6 +23,13 @@ internal static class CopiedTransactions
 {
     private const int BytesOfRead = 1 << 20;
 
+    /// <summary>
+    /// No transaction that begins below it has its marker above a leader's high watermark. After a start, the last stable
+    /// offset may pass such transactions until the high watermark has caught up.
+    /// </summary>
+    public static Offset StableIn(ReadView view) =>
+        view.HighWatermark < view.EpochStartOffset ? view.LogStartOffset : view.LastStableOffset;
+
     /// <summary>Those with a batch from an offset on, in the order of their markers. The open ones come last.</summary>
     /// <exception cref="IOException"/>
     public static IEnumerable<CopiedTransaction> From(IPartitionLog log, Offset from)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Model.Mirroring;
@@ -141,7 +142,7 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
             where process.Machine == topic.Partitions[ledger.Partition].Leader
             let view = process.Local.Open[ledger.Partition]?.View
             where view is { IsLeader: true }
-            select (ledger.Partition, view.LastStableOffset.Value, view.HighWatermark.Value);
+            select (ledger.Partition, CopiedTransactions.StableIn(view).Value, view.HighWatermark.Value);
         if (Mark is { IsPromoting: false, Savepoint: not null })
         {
             cluster.Quorum.Commit(new SaveMirroredTopics(_world.NewId(), MirrorId, true, [new(topic.Id, [.. moved])]));
