@@ -102,7 +102,11 @@ public sealed class PromotionProofTests
         var asked = both.PromoteAsync(new PromoteMirror(QuietSeconds: 5));
         await source.Api.AskAsync<AclChange>("DELETE acls?permission=Deny");
 
-        Assert.Contains("could not be compared", (await Assert.ThrowsAnyAsync<Exception>(() => asked)).Message);
+        Assert.Contains(
+            "could not be compared",
+            (await Assert.ThrowsAnyAsync<Exception>(() => asked)).Message,
+            StringComparison.Ordinal
+        );
         await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "log_in_doubt"));
         Assert.Equal([1], await copy.Kafka.CommittedAsync("shop"));
         await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Retry: ["prices"]));
@@ -138,7 +142,9 @@ public sealed class PromotionProofTests
         await source.ProduceAsync("orders", 0, "b", "c");
         await source.ProduceAsync("orders", 1, "d");
 
-        var status = await both.UntilAsync(s => s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders")));
+        var status = await both.UntilAsync(s =>
+            s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders", StringComparison.Ordinal))
+        );
         Assert.Equal(
             ("promoted", "source_still_written"),
             (status.Mirror.State, Assert.Single(status.Problems).Reason)
@@ -146,7 +152,9 @@ public sealed class PromotionProofTests
         Assert.Contains("""flymq_mirror_uncopied_records{mirror="old"} 3""", await copy.MetricsAsync());
         await copy.StopAsync();
         await copy.StartAsync(metrics);
-        await both.UntilAsync(s => s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders")));
+        await both.UntilAsync(s =>
+            s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders", StringComparison.Ordinal))
+        );
         await source.Api.ChangeAsync("DELETE topics/orders");
         await source.CreateAsync("orders", 1);
         await source.ProduceAsync("orders", 0, "of", "another", "topic");
