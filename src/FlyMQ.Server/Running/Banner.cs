@@ -1,6 +1,7 @@
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Process;
+using FlyMQ.Security;
 using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;
@@ -13,18 +14,18 @@ internal static class Banner
     public static void Write(BrokerOptions options, IRunningBroker broker, int? metricsPort, string dataDir, TextWriter output)
     {
         var listeners = broker.Listeners;
-        var first = HostPort.Join(broker.Listeners[0].Advertised.Host, broker.Listeners[0].Advertised.Port);
         output.WriteLine($"FlyMQ {ProductVersion.Text}, node {options.Node.Id}");
         foreach (var listener in listeners)
         {
-            output.WriteLine($"  {listener.Name,-10} {HostPort.Join(listener.Advertised.Host, listener.Advertised.Port)}  (on {string.Join(", ", listener.Bound)})");
+            var protocol = FirstCommands.ProtocolOf(options, listener) is not SecurityProtocol.Plaintext and var kind ? $"{kind.Text} " : "";
+            output.WriteLine($"  {listener.Name,-10} {HostPort.Join(listener.Advertised.Host, listener.Advertised.Port)}  ({protocol}on {string.Join(", ", listener.Bound)})");
         }
 
         WriteEndpoint("metrics", options.Metrics.Enabled, options.Metrics.Listen, metricsPort, "/metrics");
         WriteEndpoint("health", options.Health.Enabled, options.Health.Listen, options.Health.Listen.Port, "/health");
         var passwordHint = broker.NewAdminPassword is null ? "" : ", with the password below";
         WriteEndpoint("console", options.Admin.Enabled, options.Admin.Listen, broker.AdminPort, $"/  (log in as {AdminUser.Name}{passwordHint})", options.Admin.Tls);
-        WriteEndpoint("admin API", options.Admin.Enabled, options.Admin.Listen, broker.AdminPort, $"/api/v1/audit/events  (user {AdminUser.Name})", options.Admin.Tls);
+        WriteEndpoint("admin API", options.Admin.Enabled, options.Admin.Listen, broker.AdminPort, $"/api/v1/{(options.Audit.Enabled ? "audit/events" : "cluster")}  (user {AdminUser.Name})", options.Admin.Tls);
         WriteEndpoint("schemas", options.Schemas.Enabled, options.Schemas.Listen, broker.SchemaRegistryPort, "", options.Schemas.Tls);
         output.WriteLine($"  data       {dataDir}  (sync {StorageKeys.Sync.WriteValue(options.Storage.Sync)})");
         if (broker.NewAdminPassword is { } password)
@@ -33,12 +34,17 @@ internal static class Banner
         }
 
         output.WriteLine("Try:");
-        output.WriteLine($"  echo hello | kcat -P -b {first} -t greetings");
-        output.WriteLine($"  kcat -C -b {first} -t greetings -e");
         var cli = Path.Combine(AppContext.BaseDirectory, "flymq-cli");
-        if (options.Audit.Enabled && File.Exists(cli))
+        var hasCli = File.Exists(cli);
+        var commands = new FirstCommands(options, broker, dataDir, hasCli ? cli : "flymq-cli", File.Exists(Path.Combine(dataDir, AdminUser.FileName)));
+        foreach (var line in commands.Lines())
         {
-            output.WriteLine($"  {cli} audit list --data-dir {dataDir}");
+            output.WriteLine($"  {line}");
+        }
+
+        if (options.Audit.Enabled && hasCli)
+        {
+            output.WriteLine($"  {commands.Cli("audit list")}");
         }
 
         output.Flush();
