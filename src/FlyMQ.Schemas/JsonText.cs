@@ -35,9 +35,7 @@ internal static class JsonText
         {
             // The framework counts lines from 0, and editors from 1.
             var place = error is JsonException { LineNumber: { } line } ? $" in line {line + 1}" : "";
-            throw new SchemaException(
-                $"The text is no JSON{place}: {SchemaException.Quote(error.Message.Split(" LineNumber:")[0].Replace(" Change the reader options.", "", StringComparison.Ordinal))}"
-            );
+            throw new SchemaException($"The text is no JSON{place}. {Protocol.JsonMistakes.Explain(error)}");
         }
     }
 

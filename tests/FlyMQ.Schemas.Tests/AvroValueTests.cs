@@ -75,7 +75,7 @@ public sealed class AvroValueTests
     [InlineData(Point, "{'x':2147483648}", "at /x: 2147483648 is no int")]
     [InlineData(Point, "{}", "at /x: the field is missing, and has no default")]
     [InlineData(Point, "{'x':1,'y':2}", "at /: the record 'P' has no field 'y'")]
-    [InlineData(Point, "{'x':1,'x':2}", "at /: it is no JSON (Duplicate property")]
+    [InlineData(Point, "{'x':1,'x':2}", "at /: it is no JSON (The field x is there twice")]
     [InlineData(Point, "{'x':1", "at /: it is no JSON")]
     [InlineData($"{{'type':'array','items':['null',{Point}]}}", "[null,{'x':true}]", "at /1/x: true is no int")]
     [InlineData("['int','boolean']", "[]", "at /: no branch of the union takes an array")]

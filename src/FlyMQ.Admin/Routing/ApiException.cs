@@ -18,7 +18,12 @@ internal sealed class ApiException(HttpProblem problem) : Exception(problem.Deta
     /// <param name="about">The subject of the request, such as "The topic orders".</param>
     /// <param name="message">The broker's message, if its answer has one.</param>
     public static ApiException Of(ErrorCode error, string about, string? message = null) =>
-        new(new HttpProblem(StatusOf(error), Explain(error, about, message)) { Error = error.KafkaName() });
+        new(
+            new HttpProblem(StatusOf(error), KafkaWords.Plain(Explain(error, about, message)))
+            {
+                Error = error.KafkaName(),
+            }
+        );
 
     /// <summary>A refusal of the schema registry, with the statuses of this API.</summary>
     public static ApiException Of(RegistryError error) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using FlyMQ.Admin.Http;
 using FlyMQ.Client.Admin;
 using Microsoft.AspNetCore.Http;
@@ -58,8 +59,8 @@ internal static class BadRequests
                 Status415UnsupportedMediaType =>
                     "The body needs Content-Type: application/json. curl sends that with --json.",
                 _ when error?.InnerException is JsonException json =>
-                    $"The body is not accepted. {Explain(context, json)}",
-                _ => $"The request needs a whole JSON object as its body.{FieldsOf(context)}",
+                    $"The body is not accepted. {BodyMistakes.Explain(json, BodyOf(context))}",
+                _ => $"The request needs a whole JSON object as its body.{BodyMistakes.FieldsOf(BodyOf(context))}",
             }
         );
 
@@ -90,15 +91,8 @@ internal static class BadRequests
                 && !request.Headers.ContainsKey(SessionHeader.Name)
                 && !origin.EndsWith($"://{request.Host.Value}", StringComparison.OrdinalIgnoreCase);
 
-    private static string Explain(HttpContext context, JsonException error)
-    {
-        var message = error.Message.Replace($"{typeof(AdminJson).Namespace}.", "", StringComparison.Ordinal);
-        return $"{message}{FieldsOf(context)}";
-    }
-
-    private static string FieldsOf(HttpContext context) =>
+    private static JsonTypeInfo? BodyOf(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } type
-        && AdminBodies.Of(type) is { } info
-            ? $" Its fields: {string.Join(", ", info.Properties.Select(p => p.Name))}"
-            : "";
+            ? AdminBodies.Of(type)
+            : null;
 }

@@ -7,6 +7,9 @@ namespace FlyMQ.Admin.Routing;
 /// <summary>Reads the times in bodies as <see cref="WrittenTime"/> does. Each of them is the place of a change.</summary>
 internal sealed class BodyTimes(TimeProvider time) : JsonConverter<DateTimeOffset>
 {
+    /// <summary>The beginning of its refusals, which are worded for users.</summary>
+    public const string Refusal = "The time ";
+
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var text = reader.GetString() ?? "";
@@ -16,7 +19,7 @@ internal sealed class BodyTimes(TimeProvider time) : JsonConverter<DateTimeOffse
         }
         catch (FormatException error)
         {
-            throw new JsonException($"The time {text} is refused. {error.Message}", error);
+            throw new JsonException($"{Refusal}{text} is refused. {error.Message}", error);
         }
     }
 

@@ -219,9 +219,9 @@ internal sealed class KafkaRequests(AdminCluster cluster, ClientInfo caller, Can
         {
             Frame.WriteRequest(frame, version.Value, correlationId: 0, caller.ClientId ?? "", request);
         }
-        catch (ArgumentException error)
+        catch (ArgumentException)
         {
-            throw ApiException.Bad($"A text is too long for Kafka's protocol: {error.Message}");
+            throw ApiException.Bad($"A text is too long. Kafka's protocol takes {short.MaxValue} bytes.");
         }
 
         var answer = await cluster.SendAsync(node, caller, frame.WrittenMemory, bound);

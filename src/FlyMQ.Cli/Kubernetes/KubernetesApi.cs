@@ -72,7 +72,9 @@ internal sealed class KubernetesApi : IDisposable
                 && !cancellation.IsCancellationRequested
             )
         {
-            throw new ApiException($"Kubernetes does not answer at {_http.BaseAddress}: {error.Message}");
+            throw new ApiException(
+                $"Kubernetes does not answer at {_http.BaseAddress}: {(error is JsonException ? "The answer is no JSON." : error.Message)}"
+            );
         }
     }
 

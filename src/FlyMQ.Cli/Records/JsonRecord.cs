@@ -153,13 +153,10 @@ internal static class JsonRecord
         return line.WrittenSpan.ToArray();
     }
 
-    // The parser counts lines from 0, and has advice for programmers.
+    // The parser counts lines from 0.
     private static string ReasonOf(Exception error)
     {
-        var reason = error.Message.Split(
-            [" Change the reader options", " LineNumber:", " Path:"],
-            StringSplitOptions.None
-        )[0];
+        var reason = error is FormatException ? error.Message : Protocol.JsonMistakes.Explain(error);
         return error is JsonException { LineNumber: > 0 and var line }
             ? $"{reason} That is {Words.Count(line, "line")} further down."
             : reason;

@@ -70,19 +70,15 @@ internal sealed class ConfigFile(string path, byte[] content)
             {
                 // The reader counts lines and bytes from 0.
                 var at = string.Create(CultureInfo.InvariantCulture, $"{file.Path}:{error.LineNumber + 1}:{error.BytePositionInLine + 1}");
-                problems.Add(new ConfigProblem(file.Path, null, at, $"not JSON: {CauseOf(error.Message)}"));
+                problems.Add(new ConfigProblem(file.Path, null, at, $"not JSON: {CauseOf(error)}"));
             }
         }
 
-        private static string CauseOf(string message) => message switch
+        private static string CauseOf(JsonException error)
         {
-            // This message quotes the rest of the file, with its secrets.
-            _ when message.Contains("invalid JSON literal", StringComparison.Ordinal) => "a text needs double quotes.",
-            _ when message.Contains("isFinalBlock", StringComparison.Ordinal) => "the file has only comments.",
-            _ when message.StartsWith("'0xE2'", StringComparison.Ordinal) => "a typographic character, such as “ in place of \".",
-            _ when message.StartsWith("'0xC2'", StringComparison.Ordinal) => "a character that is not ASCII, such as a non-breaking space.",
-            _ => message.Split(" LineNumber:")[0],
-        };
+            var cause = error.Message.Contains("isFinalBlock", StringComparison.Ordinal) ? "The file has only comments." : Protocol.JsonMistakes.Explain(error);
+            return char.ToLowerInvariant(cause[0]) + cause[1..];
+        }
 
         private void ReadObject(ref Utf8JsonReader reader, string section)
         {

@@ -171,7 +171,7 @@ internal static class JsonInput
     // The reader counts lines from 0, and has advice for programmers.
     private static ValueException NoJson(Exception error, ValueWork work)
     {
-        var reason = error.Message.Split([" Change the reader options", " LineNumber:"], StringSplitOptions.None)[0];
+        var reason = Protocol.JsonMistakes.Explain(error);
         return work.Refusal($"it is no JSON ({SchemaException.Quote(reason.TrimEnd('.'))[1..^1]})");
     }
 }

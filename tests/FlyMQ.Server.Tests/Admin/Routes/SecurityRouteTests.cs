@@ -257,7 +257,7 @@ public sealed class SecurityRouteTests(SharedBroker shared)
             400,
             "Its fields: name, partitions, replication_factor, configs"
         );
-        await _api.RefusesAsync("POST topics", """{"name": null}""", 400, "$.name");
+        await _api.RefusesAsync("POST topics", """{"name": null}""", 400, "name has to be a text.");
         await _api.RefusesAsync("POST topics", "{", 400, "The body is not accepted.");
         await _api.RefusesAsync("POST topics", null, 400, "needs a whole JSON object");
         await _api.RefusesAsync("POST topics", new CreateTopic("a b"), 400, "INVALID_TOPIC_EXCEPTION");
