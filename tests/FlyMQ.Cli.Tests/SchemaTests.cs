@@ -115,6 +115,7 @@ public sealed class SchemaTests(SharedBroker broker) : IDisposable
                 "policy LENIENT",
                 "normalize false (global)",
                 "mode READONLY",
+                "validate true (global)",
             ],
             (await broker.RunAsync("schemas describe tuned")).Rows
         );

@@ -196,6 +196,12 @@ internal sealed class AuditExportEndpoint(IFiles files, string? folder, TrailRea
                 (missing, events) =>
                 {
                     NameMissingNodes(context.Response, missing);
+                    if (missing.Count > 0)
+                    {
+                        // The header is lost when the file is saved.
+                        context.Response.Headers.ContentDisposition = $"attachment; filename=\"audit-without-node-{string.Join('-', missing)}.{name}\"";
+                    }
+
                     return SendAsync(context, connection, type, (turn, body) => AuditExport.Write(events(turn), format, body));
                 },
                 context.RequestAborted).ConfigureAwait(false);

@@ -19,6 +19,7 @@ internal static class LagDiagnosis
         LogCauses.Offline,
         LogCauses.Damaged,
         StuckRecords.Repeated,
+        StuckRecords.LeftBehindBeforeStop,
         LogCauses.OpenTransactions,
         MemberCauses.NoMembers,
         MemberCauses.Quota,
@@ -53,7 +54,9 @@ internal static class LagDiagnosis
             ];
         }
 
-        var (status, summary) = causes is [var first, ..] ? (Late, first.Summary) : WithoutCause(facts);
+        var (status, summary) = causes is [var first, ..]
+            ? (Late, first.Summary)
+            : OfSeenTopics(facts, WithoutCause(facts));
         List<Finding> warnings =
         [
             .. LagWarnings.Retention(facts, isLate: status == Late),
@@ -71,6 +74,15 @@ internal static class LagDiagnosis
         var finding = LogCauses.NoCoordinator(shard);
         return new GroupDiagnosis(group, Late, finding.Summary, [finding], [], []);
     }
+
+    /// <summary>A good verdict on some topics is none on the group.</summary>
+    public static (string Status, string Summary) OfSeenTopics(
+        GroupFacts facts,
+        (string Status, string Summary) verdict
+    ) =>
+        facts.HasHiddenTopics && verdict.Status != Unclear
+            ? (Unclear, $"Only some of the group's topics can be judged. In these, t{verdict.Summary[1..]}")
+            : verdict;
 
     private static (string Status, string Summary) WithoutCause(GroupFacts facts)
     {

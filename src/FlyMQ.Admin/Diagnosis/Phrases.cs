@@ -63,8 +63,8 @@ internal static class Phrases
             : $"{Count(records, "record")} wait in {place}, the oldest for {age}.";
     }
 
-    public static IEnumerable<string> ShowRecord(string topic, int partition, long offset) =>
-        Command(["consume"], topic, "--partition", $"{partition}", "--from", $"{offset}", "--limit", "1");
+    public static IEnumerable<string> ShowRecord(string topic, int partition, long offset, long records = 1) =>
+        Command(["consume"], topic, "--partition", $"{partition}", "--from", $"{offset}", "--limit", $"{records}");
 
     public static IEnumerable<string> Reset(string group, string topic, int partition, string to) =>
         Command(["groups", "reset"], group, "--topic", $"{topic}:{partition}", "--to", to);

@@ -53,7 +53,9 @@ internal static class QueueDiagnosis
             causes.AddRange(workers.NotFetching().Concat(workers.TooSlow(late)).Take(1));
         }
 
-        var (status, summary) = causes is [var first, ..] ? (Late, first.Summary) : WithoutCause(facts, queue, late);
+        var (status, summary) = causes is [var first, ..]
+            ? (Late, first.Summary)
+            : LagDiagnosis.OfSeenTopics(facts, WithoutCause(facts, queue, late));
         List<Finding> warnings =
         [
             .. records.DeadJobs(),

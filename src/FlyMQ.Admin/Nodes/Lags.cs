@@ -22,12 +22,14 @@ internal static class Lags
         );
 
     /// <summary>The lag of a group that also reads so many partitions of which nothing is known.</summary>
-    public static LagInfo WithUnknown(LagInfo known, int partitions) =>
-        partitions == 0
+    /// <param name="reason">A <see cref="LagInfo.UnknownReason"/>.</param>
+    public static LagInfo WithUnknown(LagInfo known, int partitions, string? reason = null) =>
+        partitions == 0 && reason is null
             ? known
             : new LagInfo(known.Records, known.Records > 0 ? known.Seconds : null, Trend: null, ClearsInSeconds: null)
             {
                 UnknownPartitions = partitions,
+                UnknownReason = reason,
             };
 
     // A partition that is read has a new lag after each commit, with no trend yet. It must not hide that of the others.

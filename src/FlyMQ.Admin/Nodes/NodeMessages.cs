@@ -36,6 +36,9 @@ internal enum ReportKind
     /// <summary>Like <see cref="Mirror"/>, with the producers' last markers. It needs metadata.version 36.</summary>
     MirroredTransactions = 38,
     Adoption = 40,
+
+    // This needs metadata.version 36.
+    RecordCounts = 60,
 }
 
 /// <summary>Asks a node for figures that no Kafka request has. The asking node has checked its user's rights.</summary>
@@ -49,7 +52,8 @@ internal sealed record ReportRequest(
     QueueQuestion? Queue = null,
     string? Mirror = null,
     IReadOnlyList<MirroredGroup>? Offsets = null,
-    string? Catalog = null
+    string? Catalog = null,
+    IReadOnlyList<RecordRange>? Ranges = null
 );
 
 /// <summary>A node's answer. Only the field that was asked for is set.</summary>
@@ -69,8 +73,12 @@ internal sealed record NodeReport(
     QueueReport? Queue = null,
     MirrorNodeReport? Mirror = null,
     IReadOnlyList<MirroredCommit>? Commits = null,
-    SurveyReport? Survey = null
+    SurveyReport? Survey = null,
+    IReadOnlyList<long?>? Counts = null
 );
+
+/// <summary>The offsets of a partition from one, and before another. Only its leader answers with their records' number.</summary>
+internal sealed record RecordRange(string Topic, int Partition, long From, long To);
 
 /// <summary>A node's tiered replicas beside a stranger's catalog.</summary>
 /// <param name="Failure">Why they could not be compared, in a sentence.</param>

@@ -7,6 +7,7 @@ using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Process;
+using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Adopting;
@@ -56,6 +57,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)
             ),
             ReportKind.Adoption => new(Node, Survey: await SurveyAsync(request.Catalog!, aborted)),
+            ReportKind.RecordCounts => new(Node, Counts: [.. request.Ranges!.Select(RecordsIn)]),
             _ => throw new InvalidDataException($"Reports of kind {request.Kind} are unknown."),
         };
 
@@ -75,6 +77,23 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
         {
             return new([], e.Message);
         }
+    }
+
+    private long? RecordsIn(RecordRange range)
+    {
+        if (
+            backend.Broker.Partitions.Find(range.Topic, range.Partition)
+            is not { View: { IsLeader: true } view } partition
+        )
+        {
+            return null;
+        }
+
+        var (from, to) = (
+            Offset.Max(new(range.From), view.LogStartOffset),
+            Offset.Min(new(range.To), view.HighWatermark)
+        );
+        return from < to ? to - from - partition.SkippedBetween(from, to) : 0;
     }
 
     private NodeStatus Status()

@@ -72,6 +72,8 @@ internal static class AclRoutes
             throw ApiException.Of(ErrorCode.InvalidRequest, About, problem);
         }
 
+        await call.CatchUpAsync();
+        var existing = creations.Select(AclMapping.RuleOf).Count(call.Image.Acls.Contains);
         foreach (
             var result in call.DryRun
                 ? []
@@ -94,7 +96,11 @@ internal static class AclRoutes
                     c.Host
                 )
             )
-        );
+        )
+        {
+            Existing = existing,
+            Unchanged = existing == creations.Count,
+        };
     }
 
     internal static async Task<AclChange> DeleteAsync(AdminCall call)
@@ -110,7 +116,8 @@ internal static class AclRoutes
 
         if (call.DryRun)
         {
-            return new AclChange(DryRun: true, await DescribeAsync(call));
+            var matching = await DescribeAsync(call);
+            return new AclChange(DryRun: true, matching) { Unchanged = matching.Count == 0 };
         }
 
         var asked = FilterOf(call);
@@ -139,7 +146,10 @@ internal static class AclRoutes
                     a.Host
                 )
             )
-        );
+        )
+        {
+            Unchanged = result.MatchingAcls.Count == 0,
+        };
     }
 
     private static async Task<List<AclInfo>> DescribeAsync(AdminCall call)

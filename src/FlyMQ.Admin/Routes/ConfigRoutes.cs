@@ -149,9 +149,24 @@ internal static class ConfigRoutes
             throw ApiException.Bad("configs names no key.");
         }
 
-        await call.AlterConfigsAsync(resource, body.Configs, node, subject);
-        var changes = body.Configs.Select(c => c.Value is null ? $"the default of {c.Key}" : $"{c.Key}={c.Value}");
-        return call.Changed(subject, $"given {string.Join(", ", changes)}");
+        var values = body.Configs.ToDictionary(
+            c => c.Key,
+            c => c.Value is null ? null : Quantities.InUnitOf(c.Key, c.Value)
+        );
+        await call.CatchUpAsync();
+        var before = call.Image.ConfigsOf(resource);
+        await call.AlterConfigsAsync(resource, values, node, subject);
+        var changes = string.Join(
+            ", ",
+            values.Select(c => c.Value is null ? $"the default of {c.Key}" : $"{c.Key}={c.Value}")
+        );
+        // Who sets a key of dead letters again becomes the user whose rights they need.
+        var mayChangeUser =
+            before.ContainsKey(ShareConfigs.DeadLetterUser)
+            && values.Keys.Any(key => key.Contains("deadletter", StringComparison.Ordinal));
+        return !mayChangeUser && values.All(c => before.GetValueOrDefault(c.Key) == c.Value?.Trim())
+            ? call.Unchanged($"{subject} has {changes} already")
+            : call.Changed(subject, $"given {changes}");
     }
 
     private static async Task<Page<ConfigInfo>> DescribeAsync(AdminCall call, ConfigResource resource, int? node)

@@ -42,6 +42,11 @@ internal static class CordonRoutes
             call.RequireLatestNodes("A cordon");
         }
 
+        if (Cordons.Has(call.Image, node) == isCordoned)
+        {
+            return call.Unchanged($"Node {node} is {(isCordoned ? "cordoned already" : "not cordoned")}");
+        }
+
         await SetAsync(call, node, isCordoned);
         return call.Changed($"Node {node}", isCordoned ? "cordoned" : "uncordoned");
     }

@@ -115,6 +115,8 @@ internal static class DiagnosisRoute
             .Keys.Concat(readers.Keys)
             .Concat(places.Keys)
             .Select(p => p.Topic)
+            // Members that have gone before the first commit are known only to the partitions' leaders.
+            .Concat(queue is null && offsets.Count + readers.Count == 0 ? await GroupRoutes.TopicsAsync(call, id) : [])
             .Distinct()
             .Order(StringComparer.Ordinal)
             .Select(name => call.Image.TopicOrNull(name))

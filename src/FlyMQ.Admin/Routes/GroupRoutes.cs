@@ -84,6 +84,10 @@ internal static class GroupRoutes
                 .ToDictionary();
         });
 
+    /// <summary>The topics that a group reads, also those without an offset, and those that the user may not describe.</summary>
+    public static async Task<List<string>> TopicsAsync(AdminCall call, string id) =>
+        [.. TopicsOf((await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id))).Answers)];
+
     internal static async Task<Page<GroupInfo>> ListAsync(AdminCall call)
     {
         var (state, topic) = (call.Text("state"), call.Text("topic"));
@@ -182,9 +186,9 @@ internal static class GroupRoutes
         var (id, _, _) = await FindAsync(call);
         var (now, _) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups, Group: id));
         List<string> topics = [.. TopicsOf(now)];
-        if (!topics.TrueForAll(topic => MaySee(call, topic)))
+        if (topics.Count == 0 || !topics.TrueForAll(topic => MaySee(call, topic)))
         {
-            // The history is a sum, from which a hidden topic cannot be left out.
+            // The history is a sum, from which a hidden topic cannot be left out. Without a topic it would read 0.
             return new LagHistory(History.StepSeconds, [], []);
         }
 
@@ -240,7 +244,7 @@ internal static class GroupRoutes
         return (id, coordinator, group ?? throw ApiException.Of(ErrorCode.GroupIdNotFound, $"The group {id}"));
     }
 
-    private static bool MaySee(AdminCall call, string topic) => call.May(AclOperation.Describe, Resource.Topic(topic));
+    public static bool MaySee(AdminCall call, string topic) => call.May(AclOperation.Describe, Resource.Topic(topic));
 
     private static IEnumerable<string> TopicsOf(List<NodeReport> reports) =>
         reports.SelectMany(r => r.Groups!).SelectMany(g => g.Lags).Select(lag => lag.Topic).Distinct();
@@ -257,6 +261,10 @@ internal static class GroupRoutes
     {
         var lags = reports.SelectMany(r => r.Lags).Where(l => MaySee(call, l.Topic)).ToList();
         List<string> topics = [.. lags.Select(l => l.Topic).Distinct().Order(StringComparer.Ordinal)];
+        var unknown =
+            lags.Count < reports.Sum(r => r.Lags.Count) ? "hidden_topics"
+            : topics.Count == 0 ? "no_offsets"
+            : null;
         return new GroupInfo(
             id,
             state,
@@ -264,7 +272,7 @@ internal static class GroupRoutes
             coordinator,
             reports.Sum(r => r.Members),
             topics,
-            Lags.WithUnknown(Lags.Sum(lags.Select(l => l.Lag)), topics.Sum(t => measured.UnknownIn(t).Count)),
+            Lags.WithUnknown(Lags.Sum(lags.Select(l => l.Lag)), topics.Sum(t => measured.UnknownIn(t).Count), unknown),
             []
         );
     }

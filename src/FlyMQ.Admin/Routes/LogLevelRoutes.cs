@@ -52,6 +52,7 @@ internal static class LogLevelRoutes
         }
 
         var levels = body.Levels.ToDictionary(l => l.Key, l => l.Value is null ? null : KafkaNameOf(l.Value));
+        var before = (await call.DescribeConfigsAsync(LoggersOf(node), node)).ToDictionary(l => l.Name, l => l.Value);
         try
         {
             await call.AlterConfigsAsync(LoggersOf(node), levels, node, $"Node {node}");
@@ -65,7 +66,9 @@ internal static class LogLevelRoutes
         }
 
         var changes = levels.Select(l => $"{(l.Value is null ? "the level of root" : OwnNameOf(l.Value))} for {l.Key}");
-        return call.Changed($"Node {node}", $"given {string.Join(", ", changes)}, until it restarts");
+        return levels.All(l => before.GetValueOrDefault(l.Key) == (l.Value ?? before[Root]))
+            ? call.Unchanged($"Node {node} has {string.Join(", ", changes)} already")
+            : call.Changed($"Node {node}", $"given {string.Join(", ", changes)}, until it restarts");
     }
 
     private static ConfigResource LoggersOf(int node) => new(ConfigResourceType.BrokerLogger, $"{node}");

@@ -104,7 +104,17 @@ internal static class MoveRoutes
             return NothingMoves(call);
         }
 
+        var isUnchanged = MoveThrottle.RateOf(call.Image) == body.Throttle;
         await (body.Throttle is { } rate ? MoveThrottle.SetAsync(call, rate, []) : MoveThrottle.LiftAsync(call));
+        if (isUnchanged)
+        {
+            return call.Unchanged(
+                body.Throttle is null
+                    ? "There is no throttle"
+                    : $"The throttle is {body.Throttle} bytes a second already"
+            );
+        }
+
         return call.Changed(
             "The throttle",
             body.Throttle is null ? "lifted" : $"set to {body.Throttle} bytes a second"
@@ -120,7 +130,8 @@ internal static class MoveRoutes
             : call.Changed($"The move of {moving.Count} partition{(moving.Count == 1 ? "" : "s")}", "cancelled");
     }
 
-    private static ChangeResult NothingMoves(AdminCall call) => new(call.DryRun, "No move is under way.");
+    private static ChangeResult NothingMoves(AdminCall call) =>
+        new(call.DryRun, "No move is under way.") { Unchanged = true };
 
     private static async Task<List<(string Topic, int Index)>> MovingAsync(AdminCall call) =>
         [

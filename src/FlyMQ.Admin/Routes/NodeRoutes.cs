@@ -91,7 +91,10 @@ internal static class NodeRoutes
         var level = MetadataVersions.Of(await call.CurrentImageAsync());
         if (level == MetadataVersions.Latest)
         {
-            return new ChangeResult(call.DryRun, $"{MetadataVersions.Feature} is {level} already.");
+            return new ChangeResult(call.DryRun, $"{MetadataVersions.Feature} is {level} already.")
+            {
+                Unchanged = true,
+            };
         }
 
         var answer = await call.Kafka.AskAsync(

@@ -1,3 +1,5 @@
+using FlyMQ.Admin.Diagnosis;
+using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
@@ -36,13 +38,9 @@ internal static class OffsetReset
         var committed = await (
             isShared && group is not null ? ShareOffsets.StartsAsync(call, id) : GroupRoutes.CommittedAsync(call, id)
         );
-        var asked = body.Topics
-            ??
-            [
-                .. committed
-                    .Keys.GroupBy(p => p.Topic, p => p.Partition)
-                    .Select(t => new TopicPartitions(t.Key, [.. t])),
-            ];
+        var (asked, leftOut) = body.Topics is { } named
+            ? (named, null)
+            : await AllTopicsAsync(call, id, body, committed);
         List<OffsetMove> moves = [];
         Dictionary<(string, int), long> logStarts = [];
         foreach (var topic in asked.GroupBy(t => t.Topic).OrderBy(t => t.Key, StringComparer.Ordinal))
@@ -53,7 +51,11 @@ internal static class OffsetReset
 
         if (moves.Count == 0)
         {
-            throw ApiException.Bad($"The group {id} has no offsets to reset. Name the topics.");
+            throw ApiException.Bad(
+                leftOut is null
+                    ? $"The group {id} has no offsets to reset. Name the topics."
+                    : $"There is nothing to reset. {leftOut}"
+            );
         }
 
         var to = new WrittenPosition(body.To is "earliest" or "latest" ? body.To : null, body.Offset, body.Time);
@@ -62,9 +64,11 @@ internal static class OffsetReset
             throw ApiException.Of(ErrorCode.OffsetOutOfRange, "", problem);
         }
 
+        // A share group's finished records come again, also if its lowest unfinished offset stays.
+        var isUnchanged = !isShared && moves.TrueForAll(move => move.NewOffset == move.OldOffset);
         if (!call.DryRun)
         {
-            await CommitAndRecordAsync(call, id, moves, isShared);
+            await CommitAndRecordAsync(call, id, moves, isShared, isUnchanged);
         }
 
         // A node of release 0.2.0 would count its jobs from the start.
@@ -73,13 +77,59 @@ internal static class OffsetReset
                 ? await ResetCounts.SurveyAsync(call, id, group is null ? null : coordinator, moves, logStarts)
                 : null;
         var understood = Understood.Reset(body, to.Describe(call.Now), moves);
+        understood = isShared ? $"{understood} {counts?.Describe() ?? ForQueues}" : understood;
+        List<RecordRange> passed =
+        [
+            .. from move in moves
+            where move.OldOffset is not null
+            select new RecordRange(move.Topic, move.Partition, move.OldOffset!.Value, move.NewOffset),
+        ];
         return new ResetResult(call.DryRun, moves)
         {
-            Understood = isShared ? $"{understood} {counts?.Describe() ?? ForQueues}" : understood,
+            Understood = leftOut is null ? understood : $"{understood} {leftOut}",
+            LeftOut = leftOut,
+            Unchanged = isUnchanged,
+            RecordsAgain = isShared
+                ? null
+                : await RecordCounts.SumAsync(call, passed.Select(r => r with { From = r.To, To = r.From })),
+            SkippedRecords = isShared ? null : await RecordCounts.SumAsync(call, passed),
             FinishedJobsAgain = counts?.Finished,
             DeadJobsAgain = counts?.Dead,
             SkippedJobs = counts?.Skipped,
         };
+    }
+
+    /// <summary>All partitions of the group's topics. A shift needs an offset to begin at.</summary>
+    /// <returns>Also sentences about what is not reset; null if all is.</returns>
+    private static async Task<(IReadOnlyList<TopicPartitions> Topics, string? LeftOut)> AllTopicsAsync(
+        AdminCall call,
+        string id,
+        ResetOffsets body,
+        Dictionary<(string Topic, int Partition), long> committed
+    )
+    {
+        var withOffset = committed.Keys.ToLookup(p => p.Topic, p => p.Partition);
+        var topics = (await GroupRoutes.TopicsAsync(call, id))
+            .Union(withOffset.Select(topic => topic.Key))
+            .ToLookup(topic => GroupRoutes.MaySee(call, topic));
+        List<string> notes = [];
+        var unshifted = topics[true].Sum(t => call.Image.TopicOrNull(t)?.Partitions.Length ?? 0) - committed.Count;
+        if (body.Shift is not null && unshifted > 0)
+        {
+            notes.Add($"That leaves out {Phrases.Count(unshifted, "partition")} without an offset.");
+        }
+
+        if (topics.Contains(false))
+        {
+            notes.Add("The group has topics that you may not describe. Their offsets stay.");
+        }
+
+        return (
+            body.Shift is null
+                ? [.. topics[true].Select(topic => new TopicPartitions(topic))]
+                : [.. withOffset.Select(topic => new TopicPartitions(topic.Key, [.. topic]))],
+            notes.Count == 0 ? null : string.Join(' ', notes)
+        );
     }
 
     /// <summary>Offsets that a consumer group is given would keep the workers of such a group from ever joining.</summary>
@@ -144,17 +194,30 @@ internal static class OffsetReset
         });
     }
 
-    private static async Task CommitAndRecordAsync(AdminCall call, string id, List<OffsetMove> moves, bool isShared)
+    private static async Task CommitAndRecordAsync(
+        AdminCall call,
+        string id,
+        List<OffsetMove> moves,
+        bool isShared,
+        bool isUnchanged
+    )
     {
         var changes = moves.ConvertAll(m => new AuditChange(
             $"{m.Topic}-{m.Partition}",
             m.OldOffset?.ToString(),
             $"{m.NewOffset}"
         ));
-        await GroupAudit.ChangeAsync(call, AuditType.GroupReset, id, changes, () =>
-            isShared
-                ? ShareOffsets.ResetAsync(call, id, moves)
-                : call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node => CommitAsync(call, id, moves, node))
+        await GroupAudit.ChangeAsync(
+            call,
+            isUnchanged ? AuditType.RequestUnchanged : AuditType.GroupReset,
+            id,
+            changes,
+            () =>
+                isShared
+                    ? ShareOffsets.ResetAsync(call, id, moves)
+                    : call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node =>
+                        CommitAsync(call, id, moves, node)
+                    )
         );
     }
 

@@ -1,6 +1,7 @@
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Quotas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -56,12 +57,35 @@ internal static class QuotaRoutes
                 }),
             ],
         };
+        var before = await ValuesOfAsync(call, body);
         var result = (
             await call.Kafka.AskAsync(new AlterClientQuotasRequest { Entries = [entry], ValidateOnly = call.DryRun })
         ).Entries[0];
         ApiException.ThrowIf(result.ErrorCode, "The quota", result.ErrorMessage);
         var changes = body.Values.Select(v => v.Value is null ? $"no {v.Key}" : $"{v.Key}={v.Value}");
-        return call.Changed($"The {NameOf(body)}", $"given {string.Join(", ", changes)}");
+        return before is not null && body.Values.All(v => before.GetValueOrDefault(v.Key) == v.Value)
+            ? call.Unchanged($"The {NameOf(body)} has {string.Join(", ", changes)} already")
+            : call.Changed($"The {NameOf(body)}", $"given {string.Join(", ", changes)}");
+    }
+
+    /// <returns>Null for an entity that cannot exist. The change then says why.</returns>
+    private static async Task<Dictionary<string, double?>?> ValuesOfAsync(AdminCall call, QuotaInfo quota)
+    {
+        const sbyte Named = 0,
+            Default = 1;
+        await call.CatchUpAsync();
+        var components = quota.Entity.Select(p => new DescribeClientQuotasRequest.ComponentData
+        {
+            EntityType = p.Key,
+            MatchType = p.Value is null ? Default : Named,
+            Match = p.Value,
+        });
+        var found = await call.Kafka.AskAsync(
+            new DescribeClientQuotasRequest { Components = [.. components], Strict = true }
+        );
+        return found.ErrorCode == ErrorCode.None
+            ? found.Entries!.Take(1).SelectMany(e => e.Values).ToDictionary(v => v.Key, v => (double?)v.Value)
+            : null;
     }
 
     private static string NameOf(QuotaInfo quota) =>

@@ -21,7 +21,10 @@ internal static class RetentionHoldRoute
         var topic = await call.TopicAsync();
         if (topic.HeldRecords is not { } records)
         {
-            return call.Changed($"The topic {topic.Name}", "left as it is, because its retention is not held");
+            return call.Changed($"The topic {topic.Name}", "left as it is, because its retention is not held") with
+            {
+                Unchanged = true,
+            };
         }
 
         await TieringRoutes.CommitAsync(

@@ -83,13 +83,15 @@ internal static class SchemaSettingRoutes
         }
 
         var found = await call.Registry.Settings.ChangeAsync(call.RegistryCaller, subject, Change);
-        return call.Changed(
+        var about =
             subject is null ? "The registry"
-                // Its name may have been mistyped.
-                : found.Image.SubjectOf(subject).Versions.IsEmpty ? $"The subject {subject}, which has no version yet,"
-                : $"The subject {subject}",
-            $"given {string.Join(", ", given.Select(one => $"{one.Setting.Field}={one.Value}"))}"
-        );
+            // Its name may have been mistyped.
+            : found.Image.SubjectOf(subject).Versions.IsEmpty ? $"The subject {subject}, which has no version yet,"
+            : $"The subject {subject}";
+        var values = string.Join(", ", given.Select(one => $"{one.Setting.Field}={one.Value}"));
+        return given.TrueForAll(one => found.Own.GetValueOrDefault(one.Setting.Key, Inherited) == one.Value)
+            ? call.Unchanged($"{about} has {values} already")
+            : call.Changed(about, $"given {values}");
 
         ImmutableSortedDictionary<string, string> Change(RegistrySettings before)
         {

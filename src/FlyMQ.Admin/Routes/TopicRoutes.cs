@@ -4,6 +4,7 @@ using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
@@ -157,8 +158,9 @@ internal static class TopicRoutes
                 .. body.Configs?.Select(c => new CreateTopicsRequest.CreatableTopicConfig
                 {
                     Name = c.Key,
-                    Value = c.Value,
-                }) ?? [],
+                    Value = c.Value is null ? null : Quantities.InUnitOf(c.Key, c.Value),
+                })
+                    ?? [],
             ],
         };
         var request = new CreateTopicsRequest
@@ -275,6 +277,10 @@ internal static class TopicRoutes
             p => p,
             p => Math.Max(starts[p], Math.Min(wanted[p], body.BeforeOffset ?? long.MaxValue))
         );
+        var records = await RecordCounts.SumAsync(
+            call,
+            partitions.Select(p => new RecordRange(topic.Name, p, starts[p], cuts[p]))
+        );
         string? backedUpAt = null;
         if (!call.DryRun)
         {
@@ -286,8 +292,9 @@ internal static class TopicRoutes
         var before = body is { BeforeOffset: null, BeforeTime: null }
             ? null
             : new WrittenPosition(null, body.BeforeOffset, body.BeforeTime);
-        return new PurgeResult(call.DryRun, purged.Sum(p => p.NewStartOffset - p.OldStartOffset), purged)
+        return new PurgeResult(call.DryRun, records, purged)
         {
+            Unchanged = purged.TrueForAll(p => p.NewStartOffset == p.OldStartOffset),
             Understood = Understood.Purge(before?.Describe(call.Now)),
             WayBack = BackupRoute.WayBack(call, topic, isPurge: true, backedUpAt) is { } wayBack ? $"{wayBack}." : null,
         };

@@ -130,6 +130,9 @@ internal sealed class AdminCall(
     public ChangeResult Changed(string subject, string done) =>
         new(DryRun, $"{subject} {(DryRun ? "would be" : "was")} {done}.");
 
+    /// <param name="state">A sentence about what is as the request asks, without its full stop.</param>
+    public ChangeResult Unchanged(string state) => new(DryRun, $"{state}. {Understood.NoChange}") { Unchanged = true };
+
     /// <summary>Asks without telling the audit trail, as a list does.</summary>
     public Access May(AclOperation operation, Resource resource) =>
         cluster.Backend.Ask(Caller, operation, resource, route: null);

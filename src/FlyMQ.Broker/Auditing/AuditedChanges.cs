@@ -26,13 +26,14 @@ internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit
     /// </summary>
     /// <returns>The answer for all events together, as of <see cref="ProposeAsync"/>.</returns>
     public async ValueTask<CommandResult> RecordUnchangedAsync(IReadOnlyList<AuditEvent> events, CancellationToken cancellation) =>
-        events.Count == 0 ? CommandResult.Ok : await MakeAsync(events, () => new(CommandResult.Ok)).WaitAsync(cancellation).ConfigureAwait(false);
+        events.Count == 0 ? CommandResult.Ok : await MakeAsync([.. events.Select(e => e with { Type = AuditType.RequestUnchanged })], () => new(CommandResult.Ok)).WaitAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Makes and records a change of this process alone, which is not in the metadata log.</summary>
     /// <returns>The answer, as of <see cref="ProposeAsync"/>.</returns>
     public async ValueTask<CommandResult> MakeHereAsync(AuditEvent happened, Action change, CancellationToken cancellation)
     {
-        return await MakeAsync([happened], Make).WaitAsync(cancellation).ConfigureAwait(false);
+        var isUnchanged = happened.Changes.All(c => c.Old == c.New);
+        return await MakeAsync([isUnchanged ? happened with { Type = AuditType.RequestUnchanged } : happened], Make).WaitAsync(cancellation).ConfigureAwait(false);
 
         ValueTask<CommandResult> Make()
         {

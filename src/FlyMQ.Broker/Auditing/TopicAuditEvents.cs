@@ -45,8 +45,8 @@ internal static class TopicAuditEvents
     }
 
     /// <summary>Records were deleted, so partitions start at later offsets.</summary>
-    public static AuditEvent Cut(string name, IEnumerable<(int Partition, Offset Before, Offset After)> starts, AuditOrigin by) =>
-        new(AuditType.TopicModify, by, ResourceOf(name), "DeleteRecords")
+    public static AuditEvent Cut(string name, IReadOnlyList<(int Partition, Offset Before, Offset After)> starts, AuditOrigin by) =>
+        new(starts.All(s => s.Before == s.After) ? AuditType.RequestUnchanged : AuditType.TopicModify, by, ResourceOf(name), "DeleteRecords")
         {
             Changes = [.. starts.Select(s => new AuditChange($"partition.{Text(s.Partition)}.start.offset", Text(s.Before.Value), Text(s.After.Value)))],
         };

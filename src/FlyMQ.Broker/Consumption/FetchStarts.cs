@@ -24,6 +24,15 @@ internal sealed class FetchStarts(int max = WorkLimits.MaxFirstOffsets)
         }
     }
 
+    /// <summary>The topics in which the group has fetched.</summary>
+    public Guid[] TopicsOf(string group)
+    {
+        lock (_gate)
+        {
+            return [.. _starts.Of(group)?.Keys ?? []];
+        }
+    }
+
     public void Note(string group, TopicIdPartition id, Offset from)
     {
         lock (_gate)

@@ -54,7 +54,27 @@ internal sealed class GroupPlaces(PartitionSet partitions, FetchStarts starts, C
             }
         }
 
+        if (group is { Committed: [], Uncommitted: [], State: not GroupState.Stable })
+        {
+            AddFetched(group.GroupId);
+        }
+
         return _places;
+    }
+
+    // The members have gone before the first commit, so only their fetches tell what the group reads.
+    private void AddFetched(string group)
+    {
+        foreach (var id in starts.TopicsOf(group))
+        {
+            var count = image.TopicOrNull(id)?.Partitions.Length ?? 0;
+            var looked = Math.Min(count, _left);
+            LeftOut += count - looked;
+            for (var partition = 0; partition < looked; partition++)
+            {
+                Add(group, new TopicIdPartition(id, partition));
+            }
+        }
     }
 
     private void AddSiblings(GroupFigures group)

@@ -28,7 +28,7 @@ internal static class AuditCommand
                 r.AddError($"--limit accepts 1 to {AuditReader.MaxPerPage}. For more events use: flymq-cli audit export");
             }
         });
-        var cursor = new Option<long?>("--cursor") { Description = "Goes on where the last page ended.", HelpName = "number" };
+        var cursor = Inputs.Number("--cursor", "Goes on where the last page ended.", 0, long.MaxValue);
         var order = new Option<string>("--order") { Description = "desc: the newest first; asc: the oldest first.", DefaultValueFactory = _ => "desc" };
         order.AcceptOnlyFromAmong("desc", "asc");
         var format = Formats.Option("table");
@@ -36,7 +36,8 @@ internal static class AuditCommand
         filters.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var page = await (await IAuditSource.OfAsync(parsed, cancellation)).PageAsync(filters.Read(parsed), parsed.GetValue(limit), parsed.GetValue(cursor), parsed.GetValue(order) == "asc", cancellation);
+            var source = await IAuditSource.OfAsync(parsed, cancellation);
+            var page = await source.PageAsync(filters.Read(parsed), parsed.GetValue(limit), parsed.GetValue(cursor), parsed.GetValue(order) == "asc", cancellation);
             var terminal = TerminalConfiguration.Of(parsed);
             if (Formats.Read(parsed, format) is { } machine)
             {
@@ -53,7 +54,7 @@ internal static class AuditCommand
                 terminal.Tell($"There are more: --cursor {next}");
             }
 
-            return Exits.Ok;
+            return source.IsIncomplete ? Exits.Bad : Exits.Ok;
         });
         return command;
     }

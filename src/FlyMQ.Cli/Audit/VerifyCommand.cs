@@ -81,7 +81,7 @@ internal static class VerifyCommand
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new IOException($"The answer is not the last line of an audit trail. {error.Message}", error);
+            throw new IOException("The answer is not the last line of an audit trail. Check the address.", error);
         }
     }
 
@@ -91,6 +91,12 @@ internal static class VerifyCommand
         {
             Console.WriteLine(SafeText.Of($"CHANGED: {problem.File}, line {problem.Line}: {problem.Text}"));
             return Exits.Bad;
+        }
+
+        if (result.Lines == 0)
+        {
+            Console.WriteLine("The trail has no lines yet.");
+            return Exits.Ok;
         }
 
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The trail is as it was written: {result.Lines} lines in {result.Files} files, from line {result.FirstSeq} to line {result.Last.Seq}."));

@@ -225,11 +225,13 @@ internal static class AclCommands
     private static Answer AnswerOf(AclChange change, string verb)
     {
         var grid = RuleGrid(change.Acls);
-        return new Answer(
-            Json.Of(change),
-            grid,
-            new Report().Line($"{verb} {Words.Count(change.Acls.Count, "rule")}.").TableIfAny(grid)
-        );
+        var made = $"{verb} {Words.Count(change.Acls.Count - change.Existing, "rule")}.";
+        var existing = $"{Words.Count(change.Existing, "rule")} {(change.Existing == 1 ? "exists" : "exist")} already.";
+        var summary =
+            change.Unchanged ? $"{existing} {Understood.NoChange}"
+            : change.Existing > 0 ? $"{made} {existing}"
+            : made;
+        return new Answer(Json.Of(change), grid, new Report().Line(summary).TableIfAny(grid));
     }
 
     private static Grid RuleGrid(IEnumerable<AclInfo> rules) =>

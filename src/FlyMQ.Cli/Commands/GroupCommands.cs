@@ -172,7 +172,7 @@ internal static class GroupCommands
         var topics = Inputs.Texts(
             "--topic",
             "topic[:partitions]",
-            "For example orders or orders:0,2. Else wherever the group has an offset."
+            "For example orders or orders:0,2. Else all partitions of the topics that the group reads."
         );
         return new(
             "reset",
@@ -248,11 +248,18 @@ internal static class GroupCommands
             ("new_offset", p => p.NewOffset),
             ("offsets_to_end", p => p.EndOffset - p.NewOffset)
         );
-        var summary = $"{(reset.DryRun ? "Would set" : "Set")} {Words.Count(reset.Partitions.Count, "offset")}.";
+        var summary = reset.Unchanged
+            ? $"The offsets are there already. {Understood.NoChange}"
+            : $"{(reset.DryRun ? "Would set" : "Set")} {Words.Count(reset.Partitions.Count, "offset")}.";
+        var report = new Report().Line(summary);
         return new Answer(
             Json.Of(reset),
             grid,
-            (reset.DryRun ? new Report().Line(summary).Line(understood) : new Report().Line(summary)).TableIfAny(grid)
+            (
+                reset.DryRun ? report.Line(understood)
+                : reset.LeftOut is { } leftOut ? report.Line(leftOut)
+                : report
+            ).TableIfAny(grid)
         );
     }
 
@@ -309,10 +316,10 @@ internal static class GroupCommands
         ];
 
     private static Cell RecordsOf(LagInfo? lag) =>
-        lag is { UnknownPartitions: 0 } ? lag.Records : Cell.AtLeast(lag?.Records);
+        lag is { UnknownPartitions: 0, UnknownReason: null } ? lag.Records : Cell.AtLeast(lag?.Records);
 
     private static Cell AgeOf(LagInfo? lag) =>
-        lag is { UnknownPartitions: > 0, Seconds: > 0 }
+        lag is { Seconds: > 0 } and not { UnknownPartitions: 0, UnknownReason: null }
             ? Cell.AtLeast(Cell.Seconds(lag.Seconds))
             : Cell.Seconds(lag?.Seconds);
 

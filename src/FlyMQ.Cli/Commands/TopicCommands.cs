@@ -193,7 +193,12 @@ internal static class TopicCommands
                         );
                     }
 
-                    return Answer.Of(new ChangeResult(dry, string.Join(' ', done.Select(change => change.Summary))));
+                    var made = done.FindAll(change => !change.Unchanged);
+                    return Answer.Of(
+                        made.Count == 0
+                            ? done[0]
+                            : new ChangeResult(dry, string.Join(' ', made.Select(change => change.Summary)))
+                    );
                 }
             }
         );
@@ -281,9 +286,11 @@ internal static class TopicCommands
             ("old_start", p => p.OldStartOffset),
             ("new_start", p => p.NewStartOffset)
         );
-        var summary = $"{(purge.DryRun ? "Would delete" : "Deleted")} {Words.Count(purge.Records, "record")}.";
+        var summary = purge.Unchanged
+            ? $"There is no record to delete. {Understood.NoChange}"
+            : $"{(purge.DryRun ? "Would delete" : "Deleted")} {Words.Count(purge.Records, "record")}.";
         var report = purge.DryRun ? new Report().Line(summary).Line(understood) : new Report().Line(summary);
-        report = purge.WayBack is { } wayBack ? report.Line(wayBack) : report;
+        report = purge is { Unchanged: false, WayBack: { } wayBack } ? report.Line(wayBack) : report;
         return new Answer(Json.Of(purge), grid, report.TableIfAny(grid));
     }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using FlyMQ.Metadata.Configs;
 
 namespace FlyMQ.Cli.Parsing;
@@ -16,21 +15,9 @@ internal static class ConfigInputs
     public static IEnumerable<(string Name, string Value)> PairsOf(Invocation run) =>
         run.All(Set)
             .Select(text => Inputs.Pair(text, "--config retention.ms=7d"))
-            .Select(pair => (pair.Name, WithoutUnit(pair.Name, pair.Value)));
+            .Select(pair => (pair.Name, Quantities.InUnitOf(pair.Name, pair.Value)));
 
     /// <summary>The keys of both options. One that is reset has null.</summary>
     public static Dictionary<string, string?> ChangesOf(Invocation run) =>
         Inputs.Unique<string?>([.. PairsOf(run), .. run.All(Reset).Select(key => (key, (string?)null))]);
-
-    // Kafka's keys take bare numbers. The broker judges whatever has no unit.
-    private static string WithoutUnit(string key, string value) =>
-        key.Split('.')[^1] switch
-        {
-            "ms" => Quantities.Milliseconds(value),
-            "bytes" => Quantities.Bytes(value),
-            _ => null,
-        }
-            is { } number
-            ? number.ToString("0.#########", CultureInfo.InvariantCulture)
-            : value;
 }

@@ -40,7 +40,8 @@ internal static class SchemaAnswers
                 ("compatibility", s => s.Compatibility),
                 ("policy", s => s.Policy),
                 ("normalize", s => s.Normalize),
-                ("mode", s => s.Mode)
+                ("mode", s => s.Mode),
+                ("validate", s => s.Validate)
             ),
             new Report().Facts([.. FactsOf(settings, "default")])
         );
@@ -132,6 +133,7 @@ internal static class SchemaAnswers
             ("policy", settings.Policy),
             ("normalize", settings.Normalize ? "true" : "false"),
             ("mode", settings.Mode),
+            ("validate", settings.Validate ? "true" : "false"),
         }.Select(fact =>
             (fact.Name, (Cell)(settings.Own.Contains(fact.Name) ? fact.Value : $"{fact.Value} ({origin})"))
         );

@@ -66,12 +66,13 @@ internal static class SchemaChangeCommands
             "true|false",
             "Whether registrations ignore the order of keys and fields."
         );
+        var validate = Inputs.Text("--validate", "true|false", "Whether new schemas need valid names and defaults.");
         var mode = Inputs.Text("--mode", "mode", "READWRITE, READONLY or IMPORT.");
         var force = Inputs.Flag("--force", "Enters the mode IMPORT although there are schemas.");
         return new(
             "alter",
             "Changes the level or the mode. With the value default, a setting is inherited again.",
-            [subject, global, level, policy, normalize, mode, force, Inputs.DryRun],
+            [subject, global, level, policy, normalize, validate, mode, force, Inputs.DryRun],
             run =>
             {
                 var path = (run.Get(subject), run.Get(global)) switch
@@ -84,7 +85,8 @@ internal static class SchemaChangeCommands
                     run.Get(level),
                     run.Get(policy),
                     run.Get(normalize),
-                    run.Get(mode)
+                    run.Get(mode),
+                    run.Get(validate)
                 );
                 return run.ChangeAsync(async dry =>
                     Answer.Of(

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace FlyMQ.Client.Admin;
 
 /// <summary>One page of a list.</summary>
@@ -8,7 +10,12 @@ public sealed record Page<T>(IReadOnlyList<T> Items, string? Next, int Total, IR
 
 /// <summary>The answer to a change that has nothing else to tell.</summary>
 /// <param name="Summary">A sentence that says what was done, or would be done in a dry run.</param>
-public sealed record ChangeResult(bool DryRun, string Summary);
+public sealed record ChangeResult(bool DryRun, string Summary)
+{
+    /// <summary>True if everything was as the request asks already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
+}
 
 /// <summary>An error (RFC 9457).</summary>
 /// <param name="Detail">What is wrong and how to do it right.</param>

@@ -26,6 +26,9 @@ internal sealed record Finding(string Reason, string Summary, IReadOnlyList<stri
     /// <summary>The record that the finding is about; null if there is none.</summary>
     public RecordPlace? Record { get; init; }
 
+    /// <summary>For <c>stuck_record</c>: the bad record lies between <see cref="Record"/> and this offset.</summary>
+    public long? LastOffset { get; init; }
+
     /// <summary>For <c>retention</c>: when unread records may be deleted, if the group keeps its pace.</summary>
     public DateTimeOffset? Deadline { get; init; }
 }

@@ -28,6 +28,13 @@ public sealed record LagInfo(long Records, double? Seconds, double? Trend, doubl
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int UnknownPartitions { get; init; }
+
+    /// <summary>
+    /// <c>hidden_topics</c> if the group also reads topics that the user may not describe, and <c>no_offsets</c> if it is not
+    /// known what it reads. The figures are lower bounds then too.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? UnknownReason { get; init; }
 }
 
 /// <param name="Assignor">Empty while the group has no members.</param>
@@ -80,7 +87,7 @@ public sealed record LagPoint(DateTimeOffset Time, long Records, double? Seconds
 }
 
 /// <param name="To"><c>earliest</c>, <c>latest</c>, <c>offset</c>, <c>time</c> or <c>shift</c>. The last three need the field of their name.</param>
-/// <param name="Topics">Null for all partitions in which the group has an offset.</param>
+/// <param name="Topics">Null for all partitions of the topics that the group reads.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ResetOffsets(
     string To,
@@ -95,6 +102,22 @@ public sealed record ResetResult(bool DryRun, IReadOnlyList<OffsetMove> Partitio
     /// <summary>How the position was read, as a sentence.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Understood { get; init; }
+
+    /// <summary>What a reset of all topics does not move, in sentences. <see cref="Understood"/> ends with them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LeftOut { get; init; }
+
+    /// <summary>True if everything was as the request asks already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
+
+    /// <summary>Unless it is a share group: the records that are read again, in the partitions that had an offset.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? RecordsAgain { get; init; }
+
+    /// <summary>Likewise, the records that are never read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? SkippedRecords { get; init; }
 
     /// <summary>In the dry run for a share group: the accepted and discarded jobs that would run again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -31,7 +31,16 @@ public sealed record AclInfo(
 public sealed record CreateAcls(IReadOnlyList<AclInfo> Acls);
 
 /// <param name="Acls">The rules that were created or deleted.</param>
-public sealed record AclChange(bool DryRun, IReadOnlyList<AclInfo> Acls);
+public sealed record AclChange(bool DryRun, IReadOnlyList<AclInfo> Acls)
+{
+    /// <summary>The number of rules to create that were there already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Existing { get; init; }
+
+    /// <summary>True if everything was as the request asks already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
+}
 
 /// <param name="Entity">Its keys are <c>user</c>, <c>client-id</c> or <c>ip</c>. A null value is the default for that key.</param>
 /// <param name="Values">For example <c>producer_byte_rate</c>. In a request, a null value removes that quota.</param>

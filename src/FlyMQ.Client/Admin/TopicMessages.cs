@@ -121,12 +121,16 @@ public sealed record PurgeTopic(
     DateTimeOffset? BeforeTime = null
 );
 
-/// <param name="Records">The number of offsets that are deleted.</param>
+/// <param name="Records">The records that are deleted, without markers, aborted and compacted ones.</param>
 public sealed record PurgeResult(bool DryRun, long Records, IReadOnlyList<PurgedPartition> Partitions)
 {
     /// <summary>How the position was read, as a sentence.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Understood { get; init; }
+
+    /// <summary>True if everything was as the request asks already.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
 
     /// <summary>How the records can be restored from the bucket, in sentences. Null if they cannot.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -5,6 +5,8 @@ namespace FlyMQ.Client.Admin;
 /// <summary>The sentences in which previews say how they have read a position.</summary>
 internal static class Understood
 {
+    public const string NoChange = "Nothing changes.";
+
     /// <param name="before">The position in words. Null for all records.</param>
     public static string Purge(string? before) =>
         before is null ? "This concerns all records." : $"This concerns the records before {before}.";

@@ -37,6 +37,18 @@ public static partial class Quantities
                 _ => null,
             });
 
+    /// <summary>The bare number that a key of Kafka's takes for a value with a unit. Any other value stays as it is.</summary>
+    public static string InUnitOf(string key, string value) =>
+        key.Split('.')[^1] switch
+        {
+            "ms" => Milliseconds(value),
+            "bytes" => Bytes(value),
+            _ => null,
+        }
+            is { } number
+            ? number.ToString("0.#########", CultureInfo.InvariantCulture)
+            : value;
+
     private static decimal? Sum(string text, Func<string, long?> factorOf)
     {
         if (Terms().Match(text) is not { Success: true } match)

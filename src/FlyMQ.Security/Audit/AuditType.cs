@@ -37,6 +37,9 @@ public sealed class AuditType
     /// <summary>A mirror is created, changed or deleted, or topics of it are promoted.</summary>
     internal static readonly AuditType MirrorChange = new("mirror.change");
 
+    /// <summary>A request for a change has found everything as it asks.</summary>
+    internal static readonly AuditType RequestUnchanged = new("request.unchanged");
+
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");
 
@@ -52,7 +55,7 @@ public sealed class AuditType
     public static IReadOnlyList<AuditType> All { get; } =
     [
         AuthSuccess, AuthFailure, AuthLogout, AccessGranted, AccessDenied, TopicCreate, TopicDelete, TopicModify, UserCreate, UserDelete, UserModify, AclChange, ClusterJoin,
-        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, GroupDiscard, TieringAdopt, SchemaRegister, SchemaDelete, SchemaConfig, MirrorChange, TrailRepair, TrailRetention, TrailCheckpoint,
+        ClusterLeave, ConfigChange, GroupReset, GroupRedrive, GroupDiscard, TieringAdopt, SchemaRegister, SchemaDelete, SchemaConfig, MirrorChange, RequestUnchanged, TrailRepair, TrailRetention, TrailCheckpoint,
     ];
 
     public string Name { get; }

@@ -124,7 +124,7 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5"));
         var version = _broker.Metadata.Image.Version;
         Assert.Equal(ErrorCode.None, await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5"), ("retention.ms", Delete, null)));
-        Assert.Equal($"topic.modify AlterConfigs by {Client} IncrementalAlterConfigs: Success flush.ms 5>5 retention.ms ->-", Trail.About("Topic:orders")[^1]);
+        Assert.Equal($"request.unchanged AlterConfigs by {Client} IncrementalAlterConfigs: Success flush.ms 5>5 retention.ms ->-", Trail.About("Topic:orders")[^1]);
         Assert.Equal(version, _broker.Metadata.Image.Version);
         Trail.Written = Task.FromResult<string?>("Not recorded.");
         Assert.Equal(ErrorCode.PolicyViolation, await AlterConfigsTests.AlterAsync(client, Topic, "orders", ("flush.ms", Set, "5")));
@@ -139,9 +139,9 @@ public sealed class AuditedChangesTests : IAsyncLifetime
         Assert.Equal(
             [
                 $"acl.change Create by {Client} CreateAcls: Success User:anna ->{rule}",
-                $"acl.change Create by {Client} CreateAcls: Success User:anna {rule}>{rule}",
+                $"request.unchanged Create by {Client} CreateAcls: Success User:anna {rule}>{rule}",
                 $"acl.change Delete by {Client} DeleteAcls: Success User:anna {rule}>-",
-                $"acl.change Delete by {Client} DeleteAcls: Success User:anna: Any Read from <any>, Literal ->-",
+                $"request.unchanged Delete by {Client} DeleteAcls: Success User:anna: Any Read from <any>, Literal ->-",
             ],
             Trail.About("Topic:secret"));
 

@@ -81,8 +81,8 @@ public sealed class AuditedUsersTests
             }
         }
 
-        const string modified = "user.modify AlterClientQuotas by ANONYMOUS@127.0.0.1 AlterClientQuotas: Success producer_byte_rate";
-        Assert.Equal([$"{modified} ->1000", $"{modified} 1000>1000", $"{modified} 1000>2500"], broker.Trail.About("Quota:user=anna,client-id=<default>"));
+        const string altered = "AlterClientQuotas by ANONYMOUS@127.0.0.1 AlterClientQuotas: Success producer_byte_rate";
+        Assert.Equal([$"user.modify {altered} ->1000", $"request.unchanged {altered} 1000>1000", $"user.modify {altered} 1000>2500"], broker.Trail.About("Quota:user=anna,client-id=<default>"));
         await broker.DisposeAsync();
     }
 

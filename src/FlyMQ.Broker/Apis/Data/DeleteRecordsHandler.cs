@@ -127,7 +127,7 @@ internal sealed class DeleteRecordsHandler(PartitionSet partitions, IMetadataQuo
         deletion.Answer.ErrorCode = await deletion.Partition.WaitForDeletionAsync(new Offset(deletion.Answer.LowWatermark), timeoutMs > 0 ? timeoutMs : FollowersMs, context.Aborted).ConfigureAwait(false);
 
     private static IEnumerable<AuditEvent> EventsOf(IEnumerable<Deletion> deletions, Func<Deletion, Offset> after, AuditOrigin by) =>
-        deletions.GroupBy(d => d.Topic, StringComparer.Ordinal).Select(topic => TopicAuditEvents.Cut(topic.Key, topic.Select(d => (d.Answer.PartitionIndex, d.Start, after(d))), by));
+        deletions.GroupBy(d => d.Topic, StringComparer.Ordinal).Select(topic => TopicAuditEvents.Cut(topic.Key, [.. topic.Select(d => (d.Answer.PartitionIndex, d.Start, after(d)))], by));
 
     private static async Task DeleteAsync(Deletion deletion, int timeoutMs, RequestContext context)
     {

@@ -44,7 +44,7 @@ public sealed record AuditPage(IReadOnlyList<AuditRecord> Records, long? Next)
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new InvalidDataException($"This is no page of audit events: {e.Message}", e);
+            throw new InvalidDataException("This is no page of audit events.", e);
         }
     }
 

@@ -174,7 +174,7 @@ public sealed class TrailVerifier
         {
             _problem = new TrailProblem(paths[0], 1, $"Line {_known.Value.Seq} is gone: the node has got a new data folder since.");
         }
-        else if (_known is { } known && !_knownSeen && known.Seq >= _first)
+        else if (_known is { Seq: > 0 } known && !_knownSeen && known.Seq >= _first)
         {
             _problem ??= new TrailProblem(
                 paths.Count > 0 ? paths[^1] : current, _lineInFile,

@@ -84,6 +84,54 @@ public sealed class LagDiagnosisTests
         Assert.Equal("stuck_record", ReasonsOf([repeated]));
     }
 
+    [Fact]
+    public void A_stuck_record_stays_named_after_its_consumer_is_stopped_until_the_group_is_reset()
+    {
+        var stopped = Stopped(Standing(0, reader: null, waited: 700));
+        var repeated = stopped with { Fetches = stopped.Fetches! with { Repeated = new(40, 20, 700, 601) } };
+        var keptUp = Stopped(Standing(1, reader: null, waited: 599));
+        var wasReset = repeated with
+        {
+            Committed = new("orders", 0, 40, 100),
+            Log = repeated.Log with { StandingSeconds = 100 },
+        };
+
+        Assert.Equal("stuck_record no_members", ReasonsOf([repeated]));
+        Assert.Equal("stuck_record no_members", ReasonsOf([stopped, keptUp]));
+        Assert.Equal("no_members", ReasonsOf([stopped]));
+        Assert.Equal("no_members", ReasonsOf([wasReset]));
+
+        static PartitionFacts Stopped(PartitionFacts p) =>
+            p with
+            {
+                Committed = p.Committed!.Value with { AgeSeconds = 600 },
+                Fetches = p.Fetches! with { IdleSeconds = 600 },
+            };
+    }
+
+    [Theory]
+    [InlineData(41, "--limit 1", "--to 41")]
+    [InlineData(1040, "--limit 10", "--to OFFSET")]
+    public void Only_a_record_that_is_surely_the_bad_one_is_skipped_by_the_given_command(
+        int end,
+        string show,
+        string to
+    )
+    {
+        var standing = Standing(0, Anna);
+        var last = standing with { Log = standing.Log with { End = end, Records = end - 40 } };
+
+        var commands = Diagnose([last, KeepingUp(1, Anna)]).Causes[0].Commands;
+
+        Assert.Equal(
+            [
+                $"flymq-cli consume orders --partition 0 --from 40 {show}",
+                $"flymq-cli groups reset billing --topic orders:0 {to}",
+            ],
+            commands
+        );
+    }
+
     [Theory]
     [InlineData(2, "rebalancing")]
     [InlineData(16, "no_members")]

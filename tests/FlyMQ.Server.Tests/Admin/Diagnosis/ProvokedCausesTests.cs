@@ -73,8 +73,8 @@ public sealed class ProvokedCausesTests(ProvokedCausesTests.Cluster shared) : IC
         Assert.Equal("The group does not get past the record at offset 3 in partition 0 of retrying.", cause.Summary);
         Assert.Equal(
             [
-                "flymq-cli consume retrying --partition 0 --from 3 --limit 1",
-                "flymq-cli groups reset retrying --topic retrying:0 --to 4",
+                "flymq-cli consume retrying --partition 0 --from 3 --limit 3",
+                "flymq-cli groups reset retrying --topic retrying:0 --to OFFSET",
             ],
             cause.Commands
         );

@@ -227,6 +227,12 @@ internal static class AdminSamples
                 NodeJson.Default.ReportRequest
             ),
             Json($"{Request}-MirroredOffsets", MirroredOffsets, NodeJson.Default.ReportRequest),
+            Json(
+                $"{Request}-RecordCounts",
+                new(ReportKind.RecordCounts, Ranges: [new("orders", 1, 10, 300)]),
+                NodeJson.Default.ReportRequest
+            ),
+            Json($"{Answer}-RecordCounts", new NodeReport(2, Counts: [280, null]), NodeJson.Default.NodeReport),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
             Json(
                 $"{Request}-MirroredTransactions",
