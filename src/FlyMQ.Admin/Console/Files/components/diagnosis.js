@@ -20,6 +20,7 @@ import { notice } from './notice.js';
  * @property {string} next_step
  * @property {string[]} commands
  * @property {RecordPlace|null} record
+ * @property {number|null} last_offset
  */
 
 /**
@@ -42,7 +43,7 @@ export const recordAddress = ({ topic, partition, offset }, query) =>
 /**
  * Says why a group is late.
  * @param {Diagnosis} diagnosis
- * @param {((place: RecordPlace) => void)|null} onSkip Null if the user may not reset the group.
+ * @param {((place: RecordPlace, last: number) => unknown)|null} onSkip Null if the user may not reset the group.
  * @returns {Element[]}
  */
 export function diagnosisView({ status, summary, causes, warnings }, onSkip) {
@@ -56,14 +57,20 @@ export function diagnosisView({ status, summary, causes, warnings }, onSkip) {
 /**
  * @param {'bad'|'warn'} tone
  * @param {Finding} finding
- * @param {((place: RecordPlace) => void)|null} onSkip
+ * @param {((place: RecordPlace, last: number) => unknown)|null} onSkip
  * @returns {Element}
  */
-function findingView(tone, { reason, summary, evidence, next_step: nextStep, commands, record }, onSkip) {
+function findingView(
+  tone,
+  { reason, summary, evidence, next_step: nextStep, commands, record, last_offset: last },
+  onSkip,
+) {
   const query = reason === 'open_transaction' ? { isolation: 'read_uncommitted' } : {};
   const actions = record && [
     h('a.button', { href: recordAddress(record, query) }, icon('magnifying-glass'), `Show offset ${record.offset}`),
-    reason === 'stuck_record' && onSkip && button('Skip the record', () => onSkip(record), { symbol: 'forward-step' }),
+    reason === 'stuck_record' &&
+      onSkip &&
+      button('Skip the record', () => onSkip(record, last ?? record.offset), { symbol: 'forward-step' }),
   ];
   // The text changes with every refresh, and a live region would be read aloud each time.
   return h(

@@ -66,9 +66,12 @@ export function openForm({ title, text, fields, submit, isDangerous, isWide, onS
   return form;
 }
 
-/** Asks before an action that cannot be undone. With `name`, the user has to type that name. */
-export function confirmDanger({ title, text, submit, name = '', action }) {
+/**
+ * Asks before an action that cannot be undone. With `name`, the user has to type that name.
+ * @param {{title: string, text: any, submit: string, name?: string, choices?: Element[], action: () => Promise<void>}} options
+ */
+export function confirmDanger({ title, text, submit, name = '', choices = [], action }) {
   const oninput = ({ target }) => target.setCustomValidity(target.value === name ? '' : `Type ${name}`);
   const fields = name && field(['Type ', h('code', name), ' to confirm'], input('name', { required: true, oninput }));
-  return openForm({ title, text, fields, submit, isDangerous: true, onSubmit: action });
+  return openForm({ title, text, fields: [choices, fields], submit, isDangerous: true, onSubmit: action });
 }

@@ -1,4 +1,4 @@
-import { get } from '../lib/api.js';
+import { ApiError, get, NO_ANSWER, promptly } from '../lib/api.js';
 import { fill, h, icon, update } from '../lib/dom.js';
 import { visible } from '../lib/format.js';
 import { live } from '../lib/live.js';
@@ -47,10 +47,10 @@ export function createShell(onLogOut) {
     try {
       await loadMe();
       showMenu();
-      const cluster = mayOnCluster('Describe') && (await get('cluster', null, signal));
+      const cluster = mayOnCluster('Describe') && (await get('cluster', null, AbortSignal.any([signal, promptly()])));
       show(cluster && h('a', { href: href(['cluster']) }, healthBadge(cluster.status)));
     } catch (error) {
-      show(status('bad', error.status === 0 ? 'No answer' : 'Unknown'));
+      show(h('span.stale', status('bad', error.status === 0 ? 'No answer' : 'Unknown')));
     }
   }
 
@@ -100,7 +100,10 @@ const menuLink = ({ name, label, symbol }, isCurrent) =>
 async function contentOf(page) {
   const section = currentSection();
   if (!section) throw Object.assign(new Error('There is no such page, or you may not see it.'), { status: 404 });
-  const module = await import(`../pages/${(page.parts.length > 1 && section.detail) || section.name}.js`);
+  const module = await import(`../pages/${(page.parts.length > 1 && section.detail) || section.name}.js`).catch((error) => {
+    // A browser says so of a file that it could not fetch.
+    throw error instanceof TypeError ? new ApiError(0, NO_ANSWER) : error;
+  });
   return page.signal.aborted ? [] : module.default(page);
 }
 

@@ -6,6 +6,7 @@ import { table } from '../components/table.js';
 import { get, send } from '../lib/api.js';
 import { fill, h } from '../lib/dom.js';
 import { bytes, count, NONE, plural } from '../lib/format.js';
+import { rateOf } from '../lib/sizes.js';
 
 const MIB = 2 ** 20;
 const MOST_ROWS = 200;
@@ -33,7 +34,7 @@ export function openBalance(drain) {
     fields: [throttleField(), copies, shown],
     submit: 'Start moves',
     async onSubmit(values) {
-      const body = { moves: previewed, throttle: rateOf(values), cordon: drain && [drain.id] };
+      const body = { moves: previewed, throttle: throttleOf(values), cordon: drain && [drain.id] };
       const started = await send('POST', 'cluster/moves', { body });
       toast(`Moving ${plural(started.partitions, 'partition')}`);
     },
@@ -48,23 +49,20 @@ export const openThrottle = (rate) =>
     fields: throttleField(rate),
     submit: 'Save',
     onSubmit: async (values) =>
-      toast((await send('PATCH', 'cluster/moves', { body: { throttle: rateOf(values) } })).summary),
+      toast((await send('PATCH', 'cluster/moves', { body: { throttle: throttleOf(values) } })).summary),
   });
 
 const throttleField = (rate) =>
   field(
     'Throttle in MiB/s',
     input('throttle', {
-      type: 'number',
-      min: 0,
-      step: 'any',
       placeholder: 'None',
       value: rate && Number((rate / MIB).toPrecision(4)),
     }),
-    'The most that each node takes in. Choose more than producers write.',
+    'The most that each node takes in. Choose more than producers write. It may have a unit of its own, as in 50MB.',
   );
 
-const rateOf = ({ throttle }) => (throttle ? Math.round(throttle * MIB) : null);
+const throttleOf = ({ throttle }) => (throttle.trim() ? rateOf(throttle, MIB) : null);
 
 const planOf = ({ moves, nodes, bytes: copied, scarce, cordon, offline }) => [
   notice(

@@ -1,20 +1,10 @@
-import { field, input, select } from '../components/controls.js';
+import { field, input } from '../components/controls.js';
 import { openForm } from '../components/dialog.js';
 import { toast } from '../components/notice.js';
 import { send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { go } from '../lib/router.js';
-
-const HOUR = 3_600_000;
-const RETENTIONS = [
-  ['', 'Default'],
-  [HOUR, '1 hour'],
-  [24 * HOUR, '1 day'],
-  [168 * HOUR, '7 days'],
-  [720 * HOUR, '30 days'],
-  [-1, 'Forever'],
-];
 
 export function openCreateTopic() {
   const number = (name) => input(name, { type: 'number', min: 1, placeholder: 'Default' });
@@ -30,12 +20,12 @@ export function openCreateTopic() {
         'div.fields',
         field('Partitions', number('partitions')),
         field('Replicas', number('replicas')),
-        field('Retention', select('retention', RETENTIONS, '')),
+        field('Retention', input('retention', { placeholder: 'Default' }), 'Such as 2d, or forever.'),
       ),
       field(
         'Further configuration',
         h('textarea', { name: 'configs', rows: 2, placeholder: 'cleanup.policy=compact' }),
-        'One key=value on each line.',
+        'One key=value on each line. Times and sizes may have units, such as 2d and 5MB.',
       ),
     ],
     submit: 'Create topic',
@@ -45,11 +35,14 @@ export function openCreateTopic() {
 
 async function create({ name, partitions, replicas, retention, configs }) {
   const lines = configs.split('\n').filter((line) => line.trim());
+  const retentionMs = retention.trim().replace(/^forever$/i, '-1');
+  // As milliseconds, a 7 that means days would delete all records at once.
+  if (/^[\d.]+$/.test(retentionMs)) throw new Error(`Give the retention a unit, such as ${retentionMs}d or ${retentionMs}h.`);
   const body = {
     name: name.trim(),
     partitions: Number(partitions) || null,
     replication_factor: Number(replicas) || null,
-    configs: Object.fromEntries([...(retention ? [['retention.ms', retention]] : []), ...lines.map(pairOf)]),
+    configs: Object.fromEntries([...(retentionMs ? [['retention.ms', retentionMs]] : []), ...lines.map(pairOf)]),
   };
   const created = await send('POST', 'topics', { body });
   toast(`Created ${created.name} with ${plural(created.partitions, 'partition')}`);

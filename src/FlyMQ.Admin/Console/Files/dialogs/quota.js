@@ -4,6 +4,7 @@ import { toast } from '../components/notice.js';
 import { send } from '../lib/api.js';
 import { fill, h } from '../lib/dom.js';
 import { visible } from '../lib/format.js';
+import { rateOf } from '../lib/sizes.js';
 
 /** @typedef {Record<string, string|null>} Entity A null name is the default for its type. */
 
@@ -24,6 +25,8 @@ const KINDS = [
 
 /** @type {Record<string, string>} */
 const TYPES = { user: 'User', 'client-id': 'Client id', ip: 'Address' };
+
+const NUMBER = { type: 'number', min: 0, step: 'any' };
 
 const OF_CLIENTS = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'];
 
@@ -82,7 +85,7 @@ export function openQuota(quota, onDone) {
     const value = quota && quota.value / size;
     fill(
       limit,
-      field('Limit', input('limit', { type: 'number', required: true, min: 0, step: 'any', value })),
+      field('Limit', input('limit', { required: true, value, ...(meaning ? NUMBER : { placeholder: '5 or 5MB' }) })),
       field(
         'Unit',
         select(
@@ -100,8 +103,7 @@ export function openQuota(quota, onDone) {
     const key = quota?.name ?? values.quota;
     const entity =
       quota?.entity ?? Object.fromEntries(values.kind.split(' ').map((type) => [type, values[type] || null]));
-    const value = Number(values.limit) * Number(values.unit);
-    await change(entity, key, key in MEANINGS ? value : Math.round(value));
+    await change(entity, key, key in MEANINGS ? Number(values.limit) : rateOf(values.limit, Number(values.unit)));
     onDone();
   }
 

@@ -2,17 +2,17 @@ import { field, input, select } from '../components/controls.js';
 import { openForm } from '../components/dialog.js';
 import { badge, muted, slot } from '../components/layout.js';
 import { notice, toast } from '../components/notice.js';
+import { positionFields, POSITIONS } from '../components/position.js';
 import { table } from '../components/table.js';
 import { path, send } from '../lib/api.js';
 import { fill, h } from '../lib/dom.js';
-import { count, dateTime, plural, visible } from '../lib/format.js';
+import { count, plural, visible } from '../lib/format.js';
 import { reload } from '../lib/router.js';
 
 const TARGETS = [
   ['earliest', 'The beginning'],
   ['latest', 'The end'],
-  ['time', 'A time'],
-  ['offset', 'An offset'],
+  ...POSITIONS,
   ['shift', 'Shift by'],
 ];
 const MOST_ROWS = 200;
@@ -22,39 +22,32 @@ const MOST_ROWS = 200;
  * @param {{topic?: string, partition?: number, to?: string, offset?: number, shift?: number}} [preset]
  */
 export function openReset(group, preset = {}) {
-  const topic = select('topic', [['', 'All topics'], ...group.topics], preset.topic ?? '');
+  const topic = group.topics.length
+    ? select('topic', [['', 'All topics'], ...new Set([...group.topics, preset.topic].filter(Boolean))], preset.topic ?? '')
+    : input('topic', { required: true, placeholder: 'orders', value: preset.topic });
   const partition = input('partition', { type: 'number', min: 0, placeholder: 'All', value: preset.partition });
   const partitionField = field('Partition', partition);
   const to = select('to', TARGETS, preset.to ?? 'earliest');
-  const values = {
-    time: input('time', {
-      type: 'datetime-local',
-      step: 1,
-      required: true,
-      value: dateTime(Date.now() - 3_600_000).replace(' ', 'T'),
-    }),
-    offset: input('offset', { type: 'number', min: 0, required: true, value: preset.offset ?? 0 }),
-    shift: input('shift', { type: 'number', required: true, value: preset.shift ?? -100 }),
-  };
-  const extras = {
-    time: field('Time', values.time),
-    offset: field('Offset', values.offset),
-    shift: field('Records', values.shift),
-  };
+  const position = positionFields(preset.offset);
+  const shift = input('shift', { type: 'number', required: true, value: preset.shift ?? -100 });
+  const shiftField = field('Offsets', shift);
   const plan = slot('.stack');
   const reset = (body, query) => send('POST', path`groups/${group.id}/reset`, { body, query });
   let previewed, latest;
 
   async function preview() {
-    for (const name in extras) extras[name].hidden = values[name].disabled = name !== to.value;
+    position.show(to.value);
+    shiftField.hidden = shift.disabled = to.value !== 'shift';
     partitionField.hidden = partition.disabled = !topic.value;
     submit.disabled = true;
     latest = null;
-    if (!form.checkValidity()) return;
+    if (!form.checkValidity()) return fill(plan, muted('Fill in the fields to see what will change.'));
     const partitions = partition.value ? [partition.valueAsNumber] : null;
-    const body = (latest = { to: to.value, topics: topic.value ? [{ topic: topic.value, partitions }] : null });
-    if (to.value in values)
-      body[to.value] = to.value === 'time' ? new Date(values.time.value).toISOString() : values[to.value].valueAsNumber;
+    const body = (latest = {
+      to: to.value === 'ago' ? 'time' : to.value,
+      topics: topic.value ? [{ topic: topic.value, partitions }] : null,
+      ...(to.value === 'shift' ? { shift: shift.valueAsNumber } : position.read(to.value)),
+    });
     const answer = await reset(body, { dry_run: true }).catch((error) => error);
     if (body !== latest) return;
     fill(
@@ -63,7 +56,7 @@ export function openReset(group, preset = {}) {
         ? [group.type === 'share' ? effectOnJobs(answer) : effectOnOffsets(answer), planOf(answer.partitions, body.to)]
         : notice('warn', answer.message),
     );
-    [previewed, submit.disabled] = [body, !answer.partitions?.length];
+    [previewed, submit.disabled] = [body, !answer.partitions?.length || Boolean(answer.unchanged)];
     // The user may be stopping the group's consumers.
     if (answer.status === 409) setTimeout(() => form.isConnected && body === latest && preview(), 2000);
   }
@@ -71,7 +64,7 @@ export function openReset(group, preset = {}) {
   const form = openForm({
     title: `Reset the offsets of ${visible(group.id)}`,
     isWide: true,
-    fields: [h('div.fields', field('Topic', topic), partitionField, field('Move to', to), Object.values(extras)), plan],
+    fields: [h('div.fields', field('Topic', topic), partitionField, field('Move to', to), position.elements, shiftField), plan],
     submit: 'Reset offsets',
     async onSubmit() {
       toast(`Reset the offsets of ${plural((await reset(previewed)).partitions.length, 'partition')}`);
@@ -89,19 +82,20 @@ const distanceOf = (move) => (move.old_offset === null ? 0 : move.new_offset - m
 const effectOnJobs = ({ understood, finished_jobs_again: finished, dead_jobs_again: dead, skipped_jobs: skipped }) =>
   notice(finished + dead + skipped === 0 ? 'info' : 'warn', understood);
 
-function effectOnOffsets({ understood, partitions: moves }) {
-  const sum = (sign) => moves.reduce((total, move) => total + Math.max(0, sign * distanceOf(move)), 0);
-  const [again, skipped] = [sum(-1), sum(1)];
+function effectOnOffsets({ understood, partitions, unchanged, records_again: again, skipped_records: skipped }) {
   const effects = [
     again > 0 && `read ${plural(again, 'record')} again`,
     skipped > 0 && `skip ${plural(skipped, 'record')}`,
   ].filter(Boolean);
+  const first = partitions.filter((move) => move.old_offset === null).length;
+  const sentences = [
+    effects.length > 0 && `The group will ${effects.join(', and ')}.`,
+    first > 0 && `${plural(first, 'partition')} will get a first offset. The group will not read the records before it.`,
+    unchanged && 'The offsets are there already. Nothing changes.',
+  ].filter(Boolean);
   return [
     muted(understood),
-    notice(
-      skipped ? 'warn' : 'info',
-      effects.length ? `The group will ${effects.join(', and ')}.` : 'No committed offset will move.',
-    ),
+    notice(skipped ? 'warn' : 'info', sentences.join(' ') || 'The offsets move past no record.'),
   ];
 }
 

@@ -7,7 +7,7 @@ import { reload } from '../lib/router.js';
 
 const LEVELS = ['BACKWARD', 'FORWARD', 'FULL'].flatMap((level) => [level, `${level}_TRANSITIVE`]);
 
-/** @type {Array<['compatibility'|'mode'|'policy'|'normalize', string, string[], string]>} */
+/** @type {Array<['compatibility'|'mode'|'policy'|'normalize'|'validate', string, string[], string]>} */
 const SETTINGS = [
   [
     'compatibility',
@@ -18,6 +18,7 @@ const SETTINGS = [
   ['mode', 'Mode', ['READWRITE', 'READONLY', 'IMPORT'], 'Producers can register a new schema only in READWRITE.'],
   ['policy', 'Policy', ['STRICT', 'LENIENT'], 'LENIENT lets an open object of JSON Schema gain properties.'],
   ['normalize', 'Normalize', ['false', 'true'], 'Whether registrations ignore the order of keys and fields.'],
+  ['validate', 'Validate', ['true', 'false'], 'Whether new schemas need valid names and defaults.'],
 ];
 
 /**
@@ -42,7 +43,7 @@ export function openSchemaSettings(subject, settings) {
     async onSubmit(values) {
       // Somebody else may have changed the others meanwhile.
       const changed = SETTINGS.filter(([name]) => values[name] !== own(name)).map(([name]) => [name, values[name]]);
-      if (!changed.length) return;
+      if (!changed.length) return toast('Nothing changes.', 'info');
       const address = subject === null ? 'schema-settings' : path`subjects/${subject}/settings`;
       const { summary } = await send('PATCH', address, {
         query: { force: Boolean(values.force) },

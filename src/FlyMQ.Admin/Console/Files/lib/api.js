@@ -5,6 +5,9 @@ import { queryText } from './router.js';
 // A proxy may serve several consoles under paths of one origin, and they share the storage.
 export const TOKEN_KEY = `flymq.token:${location.pathname}`;
 
+/** After this time without an answer, what the console shows may be untrue. */
+export const PATIENCE_MS = 10_000;
+
 /** The broker has refused a request (RFC 9457). The status is 0 if it did not answer. */
 export class ApiError extends Error {
   constructor(status, detail) {
@@ -25,8 +28,15 @@ const segment = (name) =>
 export const get = (address, query, signal) => send('GET', address, { query, signal });
 
 export async function send(method, address, options) {
-  const text = await (await request(method, address, options)).text();
-  return text ? JSON.parse(text) : null;
+  const response = await request(method, address, options);
+  try {
+    const text = await response.text();
+    return text ? JSON.parse(text) : null;
+  } catch (error) {
+    throw error instanceof SyntaxError
+      ? new ApiError(502, 'The answer is not from the broker. Check the proxy in front of it.')
+      : unanswered(error, options?.signal);
+  }
 }
 
 export async function request(method, address, options = {}) {
@@ -54,6 +64,14 @@ export async function logOut() {
   forgetSession();
 }
 
+/** A signal for a request that a working node answers at once. A node that hangs keeps its connections open. */
+export const promptly = () => AbortSignal.timeout(PATIENCE_MS);
+
+export const NO_ANSWER = 'The broker does not answer. Check that it is running.';
+
+const unanswered = (error, signal) =>
+  signal?.aborted && signal.reason?.name !== 'TimeoutError' ? error : new ApiError(0, NO_ANSWER);
+
 async function fetchOrThrow(method, url, { body, signal }) {
   const headers = { 'FlyMQ-Session': localStorage.getItem(TOKEN_KEY) ?? 'none' };
   if (body) headers['Content-Type'] = 'application/json';
@@ -61,10 +79,10 @@ async function fetchOrThrow(method, url, { body, signal }) {
   try {
     response = await fetch(url, { method, headers, signal, body: body && JSON.stringify(body) });
   } catch (error) {
-    throw signal?.aborted ? error : new ApiError(0, 'The broker does not answer. Check that it is running.');
+    throw unanswered(error, signal);
   }
   if (response.ok) return response;
   const isProblem = response.headers.get('Content-Type')?.includes('json');
-  const detail = isProblem ? (await response.json()).detail : null;
+  const detail = isProblem ? (await response.json().catch(() => null))?.detail : null;
   throw new ApiError(response.status, detail ?? `The answer was ${response.status} ${response.statusText}.`);
 }

@@ -4,6 +4,7 @@
  * @property {string} policy
  * @property {boolean} normalize
  * @property {string} mode
+ * @property {boolean} validate
  * @property {string[]} own The names of those that are not inherited.
  */
 

@@ -22,6 +22,7 @@ const TYPES = [
   ['config', 'Configuration'],
   ['schema', 'Schemas'],
   ['cluster', 'Cluster'],
+  ['request', 'Changed nothing'],
   ['audit', 'The trail itself'],
 ];
 const RESULTS = [
@@ -57,12 +58,16 @@ export default function audit(page) {
     ),
   );
 
+  const exported = h('div.problem');
+
   async function save() {
     const response = await request('GET', 'audit/export', {
       query: { ...list.filters, format: 'csv' },
       signal: page.signal,
     });
-    download('audit.csv', await response.blob());
+    const missing = response.headers.get('FlyMQ-Missing-Nodes')?.split(', ');
+    download(missing ? `audit-without-node-${missing.join('-')}.csv` : 'audit.csv', await response.blob());
+    fill(exported, missing && notice('warn', `The export lacks the events of node ${missing.join(' and ')}, which did not answer.`));
   }
 
   const actions = [
@@ -75,18 +80,20 @@ export default function audit(page) {
     choice('type', 'Event', TYPES),
     choice('result', 'Result', RESULTS),
   ];
-  return [pageHead('Audit trail', { actions }), chain, card(null, [h('div.toolbar', filters), list.content])];
+  return [pageHead('Audit trail', { actions }), chain, exported, card(null, [h('div.toolbar', filters), list.content])];
 }
 
 function verdictOf({ intact, trails, missing_nodes: missing }) {
-  const broken = trails.filter((trail) => trail.problem);
-  if (broken.length)
-    return notice(
-      'bad',
-      h('b', 'The chain is broken.'),
-      broken.map(({ node, problem }) => h('div', `Node ${node}: ${problem}`)),
-    );
-  if (!intact) return missingNodesNotice(missing);
+  // A trail that is switched off or cannot be read has no hash.
+  const { broken, unread } = Object.groupBy(
+    trails.filter((trail) => trail.problem),
+    (trail) => (trail.last_hash ? 'broken' : 'unread'),
+  );
+  const told = (tone, title, some) =>
+    some && notice(tone, h('b', title), some.map(({ node, problem }) => h('div', `Node ${node}: ${problem}`)));
+  if (!intact)
+    return h('div.stack', told('bad', 'The chain is broken.', broken), told('warn', 'The chain was not verified.', unread), missingNodesNotice(missing));
+  if (trails.every((trail) => trail.lines === 0)) return notice('info', 'The trail has no lines yet.');
   const lines = plural(
     trails.reduce((sum, trail) => sum + trail.lines, 0),
     'line',

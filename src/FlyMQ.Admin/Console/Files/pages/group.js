@@ -2,13 +2,14 @@ import { timeChart } from '../components/chart.js';
 import { button } from '../components/controls.js';
 import { diagnosisView, recordAddress } from '../components/diagnosis.js';
 import { confirmDanger } from '../components/dialog.js';
-import { clearsIn, groupState, keepsUp, lagRecords, lagSeconds, trend } from '../components/lag.js';
+import { clearsIn, gapOf, groupState, keepsUp, lagRecords, lagSeconds, trend } from '../components/lag.js';
 import { badge, card, empty, link, muted, pageHead, slot, stat } from '../components/layout.js';
 import { pagedList } from '../components/list.js';
 import { notice, toast } from '../components/notice.js';
 import { spanChoice, sumSeries } from '../components/span.js';
 import { table } from '../components/table.js';
 import { openReset } from '../dialogs/reset.js';
+import { openSkip } from '../dialogs/skip.js';
 import { get, path, send } from '../lib/api.js';
 import { h, update } from '../lib/dom.js';
 import { amount, count, NONE, plural, seconds, visible } from '../lib/format.js';
@@ -51,7 +52,7 @@ export default async function groupPage(page) {
 
   const mayReset = may(detail.group, 'Read');
   const reset = (preset) => openReset(detail.group, preset);
-  const skip = ({ topic, partition, offset }) => reset({ topic, partition, to: 'offset', offset: offset + 1 });
+  const skip = (place, last) => openSkip(place, last, reset);
   const why = slot('.stack.diagnosis');
 
   // A cluster that cannot give a diagnosis still shows the group.
@@ -73,7 +74,10 @@ export default async function groupPage(page) {
     address: path`groups/${id}/offsets`,
     filters: { sort: page.query.sort, order: page.query.order },
     render: (items) => table(offsetColumns(detail, mayReset && reset), items, offsets.sorting('partition')),
-    whenEmpty: () => empty('bookmark', 'No offsets yet', isQueue ? 'No worker has fetched.' : 'The group has not committed an offset.'),
+    whenEmpty: () =>
+      detail.group.lag.unknown_reason === 'hidden_topics'
+        ? empty('eye-slash', 'No offsets that you may see', 'You may not describe the topics of this group.')
+        : empty('bookmark', 'No offsets yet', isQueue ? 'No worker has fetched.' : 'The group has not committed an offset.'),
   });
   const actions = [
     span.element,
@@ -107,14 +111,14 @@ function figures({ lag, type }, isHeld) {
     lag.trend === null
       ? NONE
       : [`${lag.trend >= 0.005 ? '+' : ''}${amount(Math.round(lag.trend * 100) / 100 || 0)}`, h('small', 'records/s')];
-  const unknown = lag.unknown_partitions && `no leader answers for ${plural(lag.unknown_partitions, 'partition')}`;
+  const unknown = gapOf(lag)?.[1];
   return [
     stat('Lag', lagRecords(lag), unknown || (type === 'share' ? 'unfinished records that are due' : 'unread records')),
     stat('Behind', lagSeconds(lag), `age of the oldest ${open} record`),
     stat('Trend', change, lag.trend === null ? (unknown ? 'unknown' : 'not measured yet') : 'change of the lag'),
     isHeld
       ? stat('Cleared in', NONE, 'not while the cause lasts')
-      : stat('Cleared in', clearsIn(lag), keepsUp(lag) ? 'the group keeps up' : 'at the present rate'),
+      : stat('Cleared in', clearsIn(lag), unknown ? 'unknown' : keepsUp(lag) ? 'the group keeps up' : 'at the present rate'),
   ];
 }
 

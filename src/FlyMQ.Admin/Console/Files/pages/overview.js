@@ -122,6 +122,6 @@ const welcome = ({ nodes }) =>
       h('h2', 'Your broker is ready'),
       h('p.muted', `Create a topic, or point any Kafka client at ${nodes[0].address}.`),
     ),
-    command('echo hello | flymq-cli produce greetings'),
+    command('flymq-cli topics create greetings'),
     me.can_create_topics && button('Create topic', openCreateTopic, { symbol: 'plus', kind: 'primary' }),
   );

@@ -3,6 +3,7 @@ import { confirmDanger } from '../components/dialog.js';
 import { muted, pageHead, tabs } from '../components/layout.js';
 import { toast } from '../components/notice.js';
 import { openProduce } from '../dialogs/produce.js';
+import { openPurge } from '../dialogs/purge.js';
 import { get, path, send } from '../lib/api.js';
 import { h, update } from '../lib/dom.js';
 import { amount, bytes, plural } from '../lib/format.js';
@@ -68,7 +69,7 @@ export default async function topicPage(page) {
 const actions = (topic) => [
   may(topic, 'Delete') && [
     typeof topic.held_records === 'number' && button('Allow retention', () => confirmRetention(topic.name)),
-    button('Purge', () => confirmPurge(topic.name), { symbol: 'broom' }),
+    button('Purge', () => openPurge(topic.name), { symbol: 'broom' }),
     button('Delete', () => confirmDelete(topic.name, isTiered(topic)), { symbol: 'trash-can' }),
   ],
   may(topic, 'Write') && !topic.mirror && button('Produce', () => openProduce(topic), { symbol: 'paper-plane', kind: 'primary' }),
@@ -83,21 +84,6 @@ async function confirmRetention(name) {
     submit: 'Allow retention',
     async action() {
       toast((await allow()).summary);
-      reload();
-    },
-  });
-}
-
-async function confirmPurge(name) {
-  const purge = (query) => send('POST', path`topics/${name}/purge`, { query, body: {} });
-  const { records, way_back } = await purge({ dry_run: true });
-  confirmDanger({
-    title: `Purge ${name}?`,
-    text: `This deletes all its records, at present ${plural(records, 'record')}. The topic and its configuration stay. ${way_back ?? 'It cannot be undone.'}`,
-    name,
-    submit: 'Purge topic',
-    async action() {
-      toast(`Deleted ${plural((await purge()).records, 'record')}`);
       reload();
     },
   });

@@ -95,7 +95,8 @@ function openAdd(onDone) {
     if (!chosen.length) throw new Error('Choose at least one operation.');
     const principal = user.startsWith('User:') ? user : `User:${user}`;
     const acls = chosen.map((operation) => ({ resource_name: 'kafka-cluster', ...rule, principal, operation }));
-    toast(`Added ${plural((await send('POST', 'acls', { body: { acls } })).acls.length, 'rule')}`);
+    const { existing = 0, unchanged } = await send('POST', 'acls', { body: { acls } });
+    toast(unchanged ? 'These rules exist already. Nothing changes.' : `Added ${plural(acls.length - existing, 'rule')}`);
     onDone();
   }
 

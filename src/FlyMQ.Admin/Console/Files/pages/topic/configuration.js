@@ -8,6 +8,8 @@ import { path, send } from '../../lib/api.js';
 import { h } from '../../lib/dom.js';
 import { may } from '../../lib/me.js';
 
+const UNITS = { ms: 'Milliseconds, or a time such as 2d.', bytes: 'Bytes, or a size such as 5MB.' };
+
 export function configurationTab(page, topic) {
   const address = path`topics/${topic.name}/configs`;
   const list = pagedList(page, {
@@ -26,7 +28,7 @@ export function configurationTab(page, topic) {
     openForm({
       title: name,
       text: description,
-      fields: [field('Value', text), isSet && useDefault],
+      fields: [field('Value', text, UNITS[name.split('.').at(-1)]), isSet && useDefault],
       submit: 'Save',
       async onSubmit(values) {
         toast((await send('PATCH', address, { body: { configs: { [name]: values.value ?? null } } })).summary);
