@@ -176,6 +176,20 @@ public sealed class DecodingTests(SharedBroker broker)
         Assert.Equal([List], (await broker.RunAsync("consume lists --decode")).Lines);
     }
 
+    [Theory]
+    [InlineData("PROTOBUF", "syntax = \"proto3\"; message M { int32 n = 1; }")]
+    [InlineData("JSON", """{"type": "object"}""")]
+    public async Task Objects_of_the_other_formats_are_encoded_in_any_layout(string type, string schema)
+    {
+        var topic = $"laid-out-{type}";
+        await RegisterAsync($"{topic}-value", schema, type);
+        await broker.CreateAsync(topic);
+
+        await broker.RunAsync($"produce {topic} --encode", "[\n  {\n    \"n\": 1\n  },\n  {\"n\": 2}\n]\n");
+
+        Assert.Equal(["""{"n":1}""", """{"n":2}"""], (await broker.RunAsync($"consume {topic} --decode")).Lines);
+    }
+
     private static byte[] Framed(int id, params byte[] payload) =>
         [0, (byte)(id >> 24), (byte)(id >> 16), (byte)(id >> 8), (byte)id, .. payload];
 

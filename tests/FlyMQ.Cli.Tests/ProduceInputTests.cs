@@ -62,6 +62,14 @@ public sealed class ProduceInputTests(SharedBroker broker)
         Assert.Equal([ms, ms, ms], broker.Read(topic).Select(record => record.Message.Timestamp.UnixTimestampMs));
     }
 
+    [Fact]
+    public async Task A_bare_date_in_JSON_is_no_time_of_1970()
+    {
+        var topic = await NewTopicAsync("--config retention.ms=-1");
+        await broker.RunAsync($"produce {topic} -i json", """{"timestamp": 20260107, "value": "a"}""");
+        Assert.Equal(1_767_744_000_000, Assert.Single(broker.Read(topic)).Message.Timestamp.UnixTimestampMs);
+    }
+
     [Theory]
     [InlineData("0")]
     [InlineData("2027")]

@@ -94,6 +94,16 @@ public sealed class ProtobufValueTests
     [InlineData("google.protobuf.Struct a = 1;", "{'a':1}", "at /a: 1 is no object")]
     [InlineData("2:required int32 a = 1;", "{}", "at /a: the field is required")]
     [InlineData("int32 a = 1;", "{'@unknown':'CAE='}", "at /: @unknown needs fields that the message lacks, in base64")]
+    [InlineData(
+        "float a = 1;",
+        "{'a':1234567.89}",
+        "at /a: 1234567.89 is no float, because it would be rounded to 1234567.9"
+    )]
+    [InlineData(
+        "double a = 1;",
+        "{'a':9007199254740993}",
+        "at /a: 9007199254740993 is no double, because it would be rounded to 9007199254740992"
+    )]
     public void Json_that_is_no_message_is_refused_with_the_place(string fields, string json, string? refusal) =>
         Assert.Equal(refusal, RefusalOf(() => CodecOf(fields).Encode(Some.Quoted(json))));
 

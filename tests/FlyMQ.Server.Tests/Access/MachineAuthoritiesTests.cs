@@ -58,6 +58,33 @@ public sealed partial class MachineAuthoritiesTests : IDisposable
         }
     }
 
+    [Fact]
+    [Trait("long", "cluster")]
+    public async Task Health_names_an_advertised_host_that_the_certificate_lacks()
+    {
+        var health = FreePort();
+        using var broker = Start(
+            health,
+            ["--security.tls.trust_machine_authorities", "true", "--advertised_listeners", "clients=127.0.0.2"]
+        );
+        try
+        {
+            var log = "";
+            while (!Ready().IsMatch(log))
+            {
+                log += (await broker.StandardError.ReadLineAsync(_patience.Token) ?? throw new IOException(log)) + "\n";
+            }
+
+            Assert.Equal("certificate_name_missing", await SecurityReasonAsync(health));
+            Assert.Contains("Clients are told to connect to 127.0.0.2", log, StringComparison.Ordinal);
+        }
+        finally
+        {
+            broker.Kill();
+            await broker.WaitForExitAsync(CancellationToken.None);
+        }
+    }
+
     private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
 
     [GeneratedRegex(@"Ready after .*:(\d+)\n")]
@@ -118,7 +145,8 @@ public sealed partial class MachineAuthoritiesTests : IDisposable
         {
             using var answer = await http.GetAsync(new Uri($"http://127.0.0.1:{port}/health"), _patience.Token);
             var checks = JsonNode.Parse(await answer.Content.ReadAsStringAsync(_patience.Token))!["checks"]!;
-            if ((string?)checks["process"]!["status"] == "healthy")
+            // The process is healthy before the monitor has looked at the serving broker. The cluster is not.
+            if ((string?)checks["cluster"]!["status"] == "healthy")
             {
                 return (string?)checks["security"]!["reason"];
             }

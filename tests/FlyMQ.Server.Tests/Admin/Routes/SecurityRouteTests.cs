@@ -17,6 +17,30 @@ public sealed class SecurityRouteTests(SharedBroker shared)
     private readonly Kafka _kafka = shared.Kafka;
 
     [Fact]
+    public async Task A_mistyped_rule_keeps_out_the_others_of_its_request()
+    {
+        CreateAcls rules = new([
+            new("User:tilda", "Topic", "wages", "Read"),
+            new("User:tilda", "Topic", "payments ", "Read"),
+        ]);
+
+        await _api.RefusesAsync("POST acls", rules, 400, "Did you mean \"payments\"?");
+
+        Assert.DoesNotContain(await _api.ListAsync<AclInfo>("acls?limit=10000"), rule =>
+            rule.Principal == "User:tilda"
+        );
+    }
+
+    [Fact]
+    public Task A_dry_run_refuses_a_mistyped_user() =>
+        _api.RefusesAsync(
+            "PUT users/rita%20?dry_run=true",
+            new SetPassword(Api.Password),
+            400,
+            "Did you mean \"rita\"?"
+        );
+
+    [Fact]
     public async Task One_password_logs_in_with_every_mechanism()
     {
         const string Name = "CN=anna/sales";
