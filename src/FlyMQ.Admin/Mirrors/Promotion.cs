@@ -206,11 +206,7 @@ internal sealed class Promotion
         var after = new SourcePositions(await EndsAsync(), groups);
         var (own, pattern) = (names.ToHashSet(), TextPattern.ForTopics(_mirror.Settings.TopicPattern)!);
         await source.RequireAgreementAsync(name => own.Contains(name) || (IsWhole && pattern.IsMatch(name)), aborted);
-        var image = await _call.CurrentImageAsync();
-        PromotionRules.AddUnproven(
-            _topics.Select(t => image.TopicOrNull(t.Id)!).Where(t => t?.Mirror is not null),
-            findings
-        );
+        var changes = ChangesUntil(await _call.CurrentImageAsync(), findings);
         foreach (var problem in ofOffsets.Problems)
         {
             findings.Problem(problem.Reason, problem.Summary);
@@ -223,12 +219,20 @@ internal sealed class Promotion
             .. behind.Count > 0 ? behind : PromotionRules.WaitingFor(_topics, before, after, copied),
             .. PromotionRules.CompareStarts(_topics, starts, copied, findings),
             .. pending,
-            .. PromotionRules.ChangesOf(_mirror, image.Mirrors.GetValueOrDefault(_mirror.Name), IsWhole),
+            .. changes,
             .. pending.Count == 0 ? [] : copied.Check?.Problems.Where(IsAboutThese) ?? [],
         ];
 
         Task<Dictionary<(string, int), long>> EndsAsync() =>
             source.OffsetsAsync(names, ListOffsetsTimestamp.Latest, aborted);
+    }
+
+    /// <summary>What has happened here during the wait. A new stop or warning becomes a problem.</summary>
+    private List<MirrorFinding> ChangesUntil(ClusterImage now, Findings findings)
+    {
+        var topics = _topics.Select(topic => now.TopicOrNull(topic.Id)).OfType<TopicImage>();
+        PromotionRules.AddUnproven(topics.Where(topic => topic.Mirror is not null), findings);
+        return PromotionRules.ChangesOf(_mirror, now.Mirrors.GetValueOrDefault(_mirror.Name), IsWhole);
     }
 
     /// <summary>The changes that the controller has yet to make.</summary>

@@ -40,6 +40,8 @@ public sealed class MirrorTests : IAsyncDisposable
             await Task.WhenAll(_first.HealAsync(), _second.HealAsync());
         }
 
+        // The offsets that follow next show that the savepoint has passed these ends.
+        var (_, saved) = await FollowsAsync(before, node: 1);
         var (committed, ends) = await FollowsAsync(before, node: 1);
         await _first.Cluster.KillAllAsync();
         before.Abandon();
@@ -53,7 +55,8 @@ public sealed class MirrorTests : IAsyncDisposable
         await Task.WhenAll(_first.HealAsync(), _second.HealAsync());
         await before.DisposeAsync();
 
-        var copied = CompareTopics(ends);
+        var copied = CompareTopics(ends, saved);
+        Assert.All(copied.CountBy(record => record.Key), transaction => Assert.Equal(Partitions, transaction.Value));
         var resumed = await OffsetsAsync(node: 1);
         Assert.All(committed, last =>
             Assert.InRange(
@@ -133,7 +136,7 @@ public sealed class MirrorTests : IAsyncDisposable
 
     /// <summary>Each partition of the copy has to be a beginning of the source's, and to reach what was reported.</summary>
     /// <returns>The committed records of the transactional topic.</returns>
-    private List<Seen> CompareTopics(Dictionary<(string, int), long> ends)
+    private List<Seen> CompareTopics(Dictionary<(string, int), long> ends, Dictionary<(string, int), long> saved)
     {
         foreach (var topic in new[] { Plain, Transactional })
         {
@@ -144,7 +147,10 @@ public sealed class MirrorTests : IAsyncDisposable
                 foreach (var partition in Enumerable.Range(0, Partitions))
                 {
                     // The last transaction before that end may have been open.
-                    var due = source[partition].Count(record => record.Offset < ends[(topic, partition)]);
+                    var end = (topic == Transactional && isolation == IsolationLevel.ReadCommitted ? saved : ends)[
+                        (topic, partition)
+                    ];
+                    var due = source[partition].Count(record => record.Offset < end);
                     Assert.InRange(
                         copy[partition].Count(),
                         Math.Max(1, due - (isolation == IsolationLevel.ReadCommitted ? 1 : 0)),
