@@ -161,6 +161,9 @@ public interface IPartitionLog
     /// <summary>The records of the batches in a range that was just read from a cleaned part of the log (<see cref="GapsBelow"/>). Reads their headers from files.</summary>
     long CountRecords(Offset from, Offset upTo) => upTo - from;
 
+    /// <summary>The offset after the segment that has an offset.</summary>
+    Offset EndOfSegment(Offset offset) => EndOffset;
+
     /// <summary>Whether a cleaner has removed a batch at or after an offset, here or on a leader. Reads headers from files.</summary>
     /// <exception cref="IOException"/>
     bool HasGapAfter(Offset offset) => false;

@@ -407,6 +407,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public long CountRecords(Offset from, Offset upTo) => RemovedRecords.CountLeft(State, from, upTo);
 
+    public Offset EndOfSegment(Offset offset) => RemovedRecords.EndOfSegment(State, offset);
+
     public bool HasGapAfter(Offset offset) => RemovedRecords.HasGapAfter(State, offset);
 
     public Offset SkipEmptyBatches(Offset from, Offset upTo) => RemovedRecords.SkipEmpty(State, from, upTo);

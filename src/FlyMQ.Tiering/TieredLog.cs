@@ -206,7 +206,7 @@ internal sealed class TieredLog : IRemoteLog
     public BatchPlace? Estimate(Offset offset) =>
         _known is { } known ? RangeSearch.Estimate(known.Manifest, offset) : null;
 
-    public bool KnowsRanges => _known is not null;
+    public bool KnowsRanges => _known?.Pointer.Rewrites >= _pointer.Rewrites;
 
     public long EstimateRemoved(Offset from, Offset upTo) =>
         _known?.Manifest.Entries.Sum(entry =>

@@ -92,12 +92,26 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
             }
         }
 
-        if (start is not null)
+        if (start is null)
         {
-            share.Open(loaded, start.Value);
+            return false;
         }
 
-        return start is not null;
+        // A group that begins counts its jobs, so that it can tell later how many compaction has taken.
+        if (
+            loaded.State!.Head.CompactedBelow < 0
+            && share.Partition.Log is { GapsBelow.Value: > 0 } or { Config.Compaction: not null }
+        )
+        {
+            await parts.FileReaders.EnterAsync();
+            if (!ShareLogs.PrepareCount(share.Partition, start.Value))
+            {
+                return false;
+            }
+        }
+
+        share.Open(loaded, start.Value);
+        return true;
     }
 
     /// <returns>Null if the leader cannot tell yet.</returns>

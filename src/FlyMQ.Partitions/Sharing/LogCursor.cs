@@ -34,13 +34,11 @@ internal sealed class LogCursor
         _compactedFrom = head.CompactedFrom;
         _missingAtFirst = head.MissingAtFirst;
         _compactedJobsLeft = head.CompactedJobsLeft;
-        if (head.CompactedBelow < 0 && IsInCompactedPart && MissingBelow(long.MaxValue) is { } missing)
+        if (head.CompactedBelow < 0 && IsInCompactedPart && log.JobsBetween is { } jobsBetween)
         {
-            // Where the group begins within a segment, too many jobs are taken to lie before it, and never too few.
             _compactedFrom = NextOffset;
-            _missingAtFirst = missing;
-            _compactedJobsLeft =
-                _compactedBelow - NextOffset - (MissingBelow(_compactedBelow) - MissingBelow(NextOffset)) ?? 0;
+            _missingAtFirst = MissingBelow(long.MaxValue) ?? 0;
+            _compactedJobsLeft = jobsBetween(NextOffset, _compactedBelow);
         }
     }
 

@@ -23,6 +23,9 @@ internal readonly record struct ShareLog(long StartOffset, long EndOffset, long 
 
     /// <summary>Counts the log's offsets below one that have no job, or too few within a segment. Null while it cannot tell.</summary>
     public Func<long, long?>? MissingBelow { get; init; }
+
+    /// <summary>Counts the jobs that the log has from one offset up to another. May read files.</summary>
+    public Func<long, long, long>? JobsBetween { get; init; }
 }
 
 /// <summary>Consecutive records that a fetch has acquired.</summary>

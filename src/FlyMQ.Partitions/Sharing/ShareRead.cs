@@ -110,6 +110,31 @@ internal sealed class ShareRead : IDisposable
             : throw new CorruptRecordException(fault);
     }
 
+    /// <summary>Counts the first batch's jobs from an offset on. Of a large batch it gives the least that it can have.</summary>
+    /// <exception cref="CorruptRecordException">It is damaged.</exception>
+    public long CountInFirst(long from)
+    {
+        if (!_batches[0].IsDeliverable)
+        {
+            return 0;
+        }
+
+        using var opened = TryOpen(0, UnclaimedBytes);
+        if (opened is null)
+        {
+            RecordBatchHeader.TryRead(_contents[0].Span, out var header);
+            return Math.Max(0, header.RecordCount - Math.Max(0, from - _batches[0].First));
+        }
+
+        var count = 0L;
+        foreach (var record in opened.Records)
+        {
+            count += record.Offset.Value >= from ? 1 : 0;
+        }
+
+        return count;
+    }
+
     /// <summary>Finds the first record from an offset on that a header holds back, or has held back.</summary>
     /// <returns>Its offset, or the one after the part that was looked at.</returns>
     /// <exception cref="CorruptRecordException">A batch is damaged.</exception>

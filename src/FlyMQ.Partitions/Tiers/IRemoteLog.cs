@@ -50,7 +50,7 @@ internal interface IRemoteLog
     /// <summary>The least number of offsets in a range that have no record, by the manifest. Downloads nothing.</summary>
     long EstimateRemoved(Offset from, Offset upTo);
 
-    /// <summary>False until the list of ranges is in memory. <see cref="EstimateRemoved"/> gives 0 meanwhile.</summary>
+    /// <summary>False until the list of ranges is in memory as the last cleaning has left it. <see cref="EstimateRemoved"/> gives too few meanwhile.</summary>
     bool KnowsRanges { get; }
 
     /// <summary>The producers at the tiered end; null if the bucket does not give them now.</summary>

@@ -33,6 +33,15 @@ internal static class RemovedRecords
         }
     }
 
+    /// <inheritdoc cref="IPartitionLog.EndOfSegment"/>
+    public static Offset EndOfSegment(LogState log, Offset offset)
+    {
+        lock (log.Gate)
+        {
+            return log.EndOf(Math.Max(0, log.IndexOfSegment(offset)));
+        }
+    }
+
     /// <inheritdoc cref="IPartitionLog.SkipEmptyBatches"/>
     public static Offset SkipEmpty(LogState log, Offset from, Offset upTo)
     {

@@ -125,6 +125,83 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
             .Change(window => Assert.Equal([(5, 2)], window.Gone.Select(range => ((int)range.Death, range.Count))));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_group_that_begins_within_a_segment_counts_just_its_jobs_that_compaction_takes(bool inOneBatch)
+    {
+        await using var own = await TieredBroker.StartAsync();
+        await using var scene = await ShareScene.OpenAsync(own);
+        var log = PartitionOf(own, scene).Log;
+        async Task CompactAsync(int removed, string last, params string[] records)
+        {
+            foreach (var batch in records.Chunk(inOneBatch ? records.Length : 1))
+            {
+                await scene.ProduceAsync(batch);
+            }
+
+            log.EndSegment();
+            await scene.ProduceAsync(last);
+            await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, log.EndOffset) == removed, "the cleaner");
+        }
+
+        await TieredBroker.SetAsync(
+            scene.Admin,
+            scene.Topic,
+            ("cleanup.policy", "compact"),
+            ("min.cleanable.dirty.ratio", "0")
+        );
+        await CompactAsync(removed: 3, "x=1", "z=0", "a=0", "b=0", "z=1", "a=1", "c=0", "b=1", "d=1");
+        await AlterAsync(scene, offset: 4);
+        await TieredBroker.UntilAsync(() => ShareOf(own, scene) is not null, "the leader's load");
+        await ShareOf(own, scene).UntilUsableAsync(default);
+
+        // The job of the key z lies before the group's start.
+        await CompactAsync(removed: 6, "y=1", "z=2", "a=2", "c=2");
+
+        Assert.Equal("b=1 d=1 x=1 z=2 a=2 c=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 7));
+        ShareOf(own, scene)
+            .Change(window =>
+                Assert.Equal([(Death.Compacted, 2)], window.Gone.Select(range => ((Death)range.Death, range.Count)))
+            );
+    }
+
+    [Fact]
+    [Trait("long", "queues")]
+    public async Task A_group_that_begins_before_its_leader_has_the_manifest_counts_the_jobs_that_compaction_takes()
+    {
+        // The group is to begin before the next round of the upkeep reads the manifest.
+        await using var own = await TieredBroker.StartAsync(options => options with { RoundMs = 400 });
+        await using var scene = await ShareScene.OpenAsync(own);
+        await TieredBroker.SetAsync(
+            scene.Admin,
+            scene.Topic,
+            ("remote.storage.enable", "true"),
+            ("cleanup.policy", "compact"),
+            ("min.cleanable.dirty.ratio", "0")
+        );
+        var partition = PartitionOf(own, scene);
+        async Task CompactAsync(string last, params string[] records)
+        {
+            await scene.ProduceAsync(records);
+            partition.Log.EndSegment();
+            var end = partition.Log.EndOffset;
+            await scene.ProduceAsync(last);
+            await TieredBroker.UntilAsync(() => partition.View.LocalStartOffset >= end, "the cleaner");
+        }
+
+        await CompactAsync("x=1", "a=0", "a=1", "b=1", "c=1");
+        ((FlyMQ.Tiering.TieredLog)partition.Remote!).ForgetLeadership();
+        await AlterAsync(scene, offset: 0);
+        await TieredBroker.UntilAsync(() => ShareOf(own, scene) is not null, "the leader's load");
+        await ShareOf(own, scene).UntilUsableAsync(default);
+        await CompactAsync("y=1", "a=2", "c=2");
+
+        Assert.Equal("b=1 x=1 a=2 c=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 5));
+        ShareOf(own, scene)
+            .Change(window =>
+                Assert.Equal([(Death.Compacted, 2)], window.Gone.Select(range => ((Death)range.Death, range.Count)))
+            );
+    }
+
     [Fact]
     public async Task A_reset_below_the_start_of_the_log_makes_no_job_dead()
     {
@@ -169,6 +246,15 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
 
         await FetchAsync(worker, jobs.Length);
         await own.TierAsync(scene.Admin, scene.Topic);
+        var partition = PartitionOf(own, scene);
+        var letters = new DeadLetters(scene.Group, partition, "id", partition.View.LeaderEpoch);
+        List<DyingRecord> dying = [.. jobs.Select((_, offset) => new DyingRecord(offset, 1, Death.Rejected))];
+        var made = 0;
+        void Make() => made = letters.Make(dying, new() { CopiesDeadRecords = true }, 1 << 20, 1 << 20, 0).Count;
+        await TieredBroker.UntilAsync(
+            () => Xunit.Record.Exception(Make) is null && made > 0 && made < jobs.Length,
+            "a batch with the letters before the first miss"
+        );
 
         await worker.AcknowledgeAsync(Reject, 0, jobs.Length - 1);
 
