@@ -38,6 +38,9 @@ public static class MetadataVersions
     /// <summary>The savepoints of mirrored topics, the markers that withdraw transactions, and the ends of promoted topics.</summary>
     internal const short MirrorSavepoints = DeadJobs;
 
+    /// <summary>Mirrors copy share groups, and the keys of all groups.</summary>
+    internal const short MirroredShares = DeadJobs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = DeadJobs;
 

@@ -57,15 +57,15 @@ public sealed class MirroredOffsetsTests
     }
 
     [Fact]
-    public void An_offset_that_a_client_has_committed_here_only_moves_forward()
+    public void An_offset_that_a_client_has_committed_here_stays()
     {
         Copy(offset: 10);
         _scene.Commit("g", "orders", 0, 50, topicId: Guid.AllBitsSet);
 
         Assert.Equal([new OffsetAhead("orders", 0, 50, IsMirrored: false)], Copy(offset: 10, replaces: 50).Ahead);
         Assert.Equal("orders-0=50", _scene.Offsets("g"));
-        Copy(offset: 60);
-        Assert.Equal("orders-0=60", _scene.Offsets("g"));
+        Assert.Equal([new OffsetAhead("orders", 0, 50, IsMirrored: false)], Copy(offset: 60).Ahead);
+        Assert.Equal("orders-0=50", _scene.Offsets("g"));
     }
 
     [Fact]

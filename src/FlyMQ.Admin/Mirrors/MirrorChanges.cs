@@ -65,6 +65,15 @@ internal sealed class MirrorChanges(
         }
     }
 
+    public Task ConfigureGroupsAsync(List<ConfigChange> changes) =>
+        ProposeEachAsync(
+            changes,
+            some => new AlterConfigs(Guid.NewGuid(), [.. some]),
+            change => ConfigAuditEvents.Altered(Image, change, _origin),
+            topicOf: _ => null,
+            about: "the keys of a group"
+        );
+
     private async Task CopyAclsAsync(List<AclRule> added, List<AclRule> removed)
     {
         if (added.Count + removed.Count > 0)
@@ -162,7 +171,8 @@ internal sealed class MirrorChanges(
         IEnumerable<T> items,
         Func<T[], MetadataCommand> commandOf,
         Func<T, AuditEvent> eventOf,
-        Func<T, string?> topicOf
+        Func<T, string?> topicOf,
+        string about = "a quota"
     )
     {
         foreach (var some in items.Chunk(ItemsOfCommand))
@@ -170,7 +180,7 @@ internal sealed class MirrorChanges(
             var result = await _changes.ProposeAsync(commandOf(some), [.. some.Select(eventOf)], cancellation);
             foreach (var (i, item) in some.Index())
             {
-                Check(result.OutcomeOf(i), topicOf(item) ?? "a quota", topicOf(item));
+                Check(result.OutcomeOf(i), topicOf(item) ?? about, topicOf(item));
             }
         }
     }

@@ -154,9 +154,10 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         _hold ??= new(cluster, stopping);
         var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
         await copy.WriteAsync(released ?? groups, areHeld: released is null);
-        _groups = [.. groups.Where(group => !group.IsShareGroup).Select(group => group.Id)];
+        _groups = [.. groups.Select(group => group.Id)];
         _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
         var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);
+        read += groups.Sum(group => (group.Keys?.Count ?? 0) + (group.Jobs.Values.Sum(jobs => jobs.Bytes) >> 10));
         return (int)Math.Min(read * MsOfOffset, LongestOffsetsMs);
     }
 

@@ -48,7 +48,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             mirror.SourceClusterId,
             topics,
             bytes,
-            [.. groups.Where(group => !group.IsShareGroup).Select(group => group.Id)],
+            [.. groups.Select(group => group.Id)],
             comparison.AddedAcls.Count,
             comparison.Quotas.Count,
             AccessRules.MissingUsers(users ?? [], comparison.AddedAcls, image),
@@ -160,10 +160,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             _findings.Note("config_without_effect", $"{key} is copied, and has no effect in FlyMQ.");
         }
 
-        foreach (var group in groups.Where(group => group.IsShareGroup))
-        {
-            _findings.Note("share_group", OffsetCopy.NoteOfShareGroup(group.Id));
-        }
+        OffsetCopy.Compare(groups, call.Parts, name => topics.Exists(topic => topic.Name == name), _findings);
 
         if (source.Topics.ContainsKey("_schemas"))
         {

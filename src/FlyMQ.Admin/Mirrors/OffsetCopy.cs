@@ -1,15 +1,17 @@
 using FlyMQ.Admin.Nodes;
+using FlyMQ.Broker;
 using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Admin.Mirrors;
 
 /// <summary>
-/// Takes the offsets of a source's groups to their coordinators here, once. Any node may do that at any time: an offset
+/// Takes the positions and keys of a source's groups here, once. Any node may do that at any time: an offset
 /// is moved back only by a value that was read after it was seen, so a slow copy cannot undo a newer one.
 /// </summary>
 /// <param name="topics">The topics whose offsets follow.</param>
@@ -29,11 +31,57 @@ internal sealed class OffsetCopy(
 
     private readonly Dictionary<string, TopicImage> _topics = topics.ToDictionary(topic => topic.Name);
 
-    public static string NoteOfShareGroup(string id) =>
-        $"The share group {id} is not copied. Let it finish at the source, and reset its offsets here.";
+    private List<SourceGroup> _newest = [];
 
-    public Task<List<SourceGroup>> ReadAsync() =>
-        source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
+    private ClusterImage Image => cluster.Backend.Parts.Metadata.Image;
+
+    /// <summary>Notes what of some groups stays behind.</summary>
+    /// <param name="isMirrored">Whether a topic is the mirror's, or is to become it.</param>
+    /// <returns>The changes that their keys need here.</returns>
+    public static List<ConfigChange> Compare(
+        IEnumerable<SourceGroup> groups,
+        BrokerParts parts,
+        Func<string, bool> isMirrored,
+        Findings findings
+    )
+    {
+        var image = parts.Metadata.Image;
+        var lacking = MetadataVersions.Lacking(image, MetadataVersions.MirroredShares, "That");
+        var rules = new GroupKeyRules(image, parts.Configs, isMirrored, parts.Authorizer is not null, findings);
+        List<ConfigChange> changes = [];
+        foreach (var group in groups)
+        {
+            if (lacking is not null)
+            {
+                if (group.IsShareGroup || group.Keys?.Count > 0)
+                {
+                    var what = group.IsShareGroup ? "share group" : "keys of the group";
+                    findings.Note("share_group", $"The mirror does not copy the {what} {group.Id}. {lacking}");
+                }
+
+                continue;
+            }
+
+            if (group is { IsShareGroup: true, Offsets.Count: > 0, Jobs.Count: 0 })
+            {
+                findings.Note(
+                    "share_group",
+                    $"The source tells only the first unfinished job of the share group {group.Id} in each partition. "
+                        + "All later ones run here, also those that it has finished."
+                );
+            }
+
+            if (rules.ChangeOf(group) is { } change)
+            {
+                changes.Add(change);
+            }
+        }
+
+        return changes;
+    }
+
+    public async Task<List<SourceGroup>> ReadAsync() =>
+        _newest = await source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
 
     /// <summary>Commits what <see cref="ReadAsync"/> has given. What is not taken becomes a finding.</summary>
     /// <param name="areHeld">
@@ -42,6 +90,7 @@ internal sealed class OffsetCopy(
     /// </param>
     public async Task WriteAsync(List<SourceGroup> groups, bool areHeld = false)
     {
+        var newest = _newest;
         var commits = await CommitAsync(groups, replaced: [], areHeld);
         var rewound = commits
             .SelectMany(
@@ -70,22 +119,39 @@ internal sealed class OffsetCopy(
             ];
         }
 
-        foreach (var group in groups.Where(group => group.IsShareGroup))
-        {
-            findings.Note("share_group", NoteOfShareGroup(group.Id));
-        }
-
-        foreach (var ofGroup in commits.GroupBy(commit => commit.Group))
+        var shares = await FollowAsync(groups, areHeld);
+        shares.AddRange(ReferenceEquals(groups, newest) ? [] : await FollowAsync(newest, areHeld: true));
+        foreach (
+            var (isShareGroup, ofGroup) in commits
+                .GroupBy(c => c.Group)
+                .Select(g => (false, g))
+                .Concat(shares.GroupBy(c => c.Group).Select(g => (true, g)))
+        )
         {
             Judge(
                 ofGroup.Key,
+                isShareGroup,
                 ofGroup.Select(c => c.Error).FirstOrDefault(e => e != ErrorCode.None),
                 [.. ofGroup.SelectMany(c => c.Ahead)]
             );
         }
+
+        // Without its position, a share group that begins at the latest record would skip jobs.
+        var waiting = shares
+            .Where(c => c.Error is not (ErrorCode.None or ErrorCode.NonEmptyGroup))
+            .Select(c => c.Group);
+        var changes = Compare(newest.ExceptBy(waiting, group => group.Id), cluster.Backend.Parts, IsMirrored, findings);
+        if (Image.Mirrors.GetValueOrDefault(mirror.Name) is { IsPromoted: false })
+        {
+            await new MirrorChanges(cluster.Backend, mirror, findings, cancellation).ConfigureGroupsAsync(changes);
+        }
     }
 
-    private void Judge(string group, ErrorCode error, List<OffsetAhead> ahead)
+    private bool IsMirrored(string topic) =>
+        Image.TopicOrNull(topic)?.Mirror?.Mirror == mirror.Name
+        || (mirror.Ended.TryGetValue(topic, out var end) && end == MirrorEnd.Promoted);
+
+    private void Judge(string group, bool isShareGroup, ErrorCode error, List<OffsetAhead> ahead)
     {
         if (error == ErrorCode.NonEmptyGroup)
         {
@@ -96,20 +162,32 @@ internal sealed class OffsetCopy(
             var reason = error switch
             {
                 ErrorCode.None => "They move back at the source.",
-                ErrorCode.GroupIdNotFound => "A share group has its name.",
+                ErrorCode.FencedStateEpoch => "Another copy has overtaken this one.",
+                ErrorCode.GroupIdNotFound => $"A {(isShareGroup ? "consumer" : "share")} group has its name.",
                 _ => $"{error.KafkaName()}.",
             };
             findings.Problem(
-                error == ErrorCode.None || error.IsRetriable() ? Findings.Busy : "offsets_refused",
+                error is ErrorCode.None or ErrorCode.FencedStateEpoch || error.IsRetriable()
+                    ? Findings.Busy
+                    : "offsets_refused",
                 $"The offsets of the group {group} are not all stored. {reason}"
+            );
+        }
+        else if (isShareGroup && ahead is [var changed, ..])
+        {
+            findings.Note(
+                "group_changed_here",
+                $"The share group {group} was used or changed here, as in partition {changed.Partition} of {changed.Topic}. "
+                    + "There it no longer follows the source, unless you delete it here.",
+                changed.Topic
             );
         }
         else if (ahead is [var first, ..])
         {
             findings.Note(
                 "group_ahead",
-                $"The group {group} has committed further here than at the source, as with offset {first.Offset} of "
-                    + $"partition {first.Partition} of {first.Topic}. It goes on from there unless you reset it.",
+                $"The group {group} has committed other offsets here than at the source, such as {first.Offset} of "
+                    + $"partition {first.Partition} of {first.Topic}. It goes on from there, unless you delete it here.",
                 first.Topic
             );
         }
@@ -125,20 +203,12 @@ internal sealed class OffsetCopy(
         bool areHeld
     )
     {
-        List<string> read = [.. groups.SelectMany(group => group.Offsets).Select(offset => offset.Topic).Distinct()];
-        if (read.Count == 0)
+        groups = groups.FindAll(group => !group.IsShareGroup);
+        if (await PrepareAsync(groups) is not { } ends)
         {
             return [];
         }
 
-        var prepared = await cluster.Backend.MirroredGroups.PrepareAsync(cancellation);
-        if (prepared != ErrorCode.None)
-        {
-            findings.Problem(Findings.Busy, $"{TopicNames.ConsumerOffsets} cannot be created: {prepared.KafkaName()}.");
-            return [];
-        }
-
-        var ends = await CopiedEnds.AskAsync(cluster, mirror, read, cancellation);
         List<MirroredCommit> commits = [];
         List<MirroredGroup> pieces = [];
         foreach (var group in groups)
@@ -162,15 +232,73 @@ internal sealed class OffsetCopy(
             pieces.AddRange(offsets.Chunk(OffsetsOfCommit).Select(some => new MirroredGroup(group.Id, some)));
         }
 
-        var answers = await Task.WhenAll(pieces.GroupBy(piece => CoordinatorOf(piece.Id)).Select(SendAsync));
-        return [.. commits, .. answers.SelectMany(answer => answer)];
+        return [.. commits, .. await SendAsync(pieces)];
 
         long LimitOf(CopiedPartition led) => areHeld ? led.Start ?? 0 : led.Copied;
     }
 
+    private async Task<List<MirroredCommit>> FollowAsync(List<SourceGroup> groups, bool areHeld)
+    {
+        groups = groups.FindAll(group => group is { IsShareGroup: true, Offsets.Count: > 0 });
+        if (groups.Count == 0 || MetadataVersions.Of(Image) < MetadataVersions.MirroredShares)
+        {
+            return [];
+        }
+
+        var (ends, copy) = (await PrepareAsync(groups), new ShareCopy(_topics));
+        var all = groups
+            .SelectMany(
+                group => group.Offsets.Where(IsSound),
+                (group, start) => (Group: group, Start: start, Led: ends?.Of(start.Topic, start.Partition))
+            )
+            .ToList();
+        List<MirroredCommit> commits =
+        [
+            .. all.Where(p => p.Led is null)
+                .Select(p => new MirroredCommit(p.Group.Id, ErrorCode.LeaderNotAvailable, [])),
+        ];
+
+        // The ranges of one partition have to arrive in their order.
+        var left = all.FindAll(p => p.Led is not null);
+        for (var index = 0; left.Count > 0; index++)
+        {
+            var decisions = left.GroupBy(
+                    p => p.Group.Id,
+                    p => areHeld ? copy.Held(p.Group, p.Start, p.Led!) : copy.Range(p.Group, p.Start, p.Led!, index)
+                )
+                .SelectMany(ofGroup => ShareCopy.Decisions(ofGroup.Key, ofGroup));
+            commits.AddRange(await SendAsync(decisions));
+            left.RemoveAll(p =>
+                areHeld
+                || !(p.Group.Jobs.GetValueOrDefault((p.Start.Topic, p.Start.Partition))?.Ranges.Count > index + 1)
+            );
+        }
+
+        return commits;
+    }
+
+    /// <returns>The ends of the groups' topics here. Null if there are none, or no coordinators.</returns>
+    private async Task<CopiedEnds?> PrepareAsync(List<SourceGroup> groups)
+    {
+        List<string> read = [.. groups.SelectMany(group => group.Offsets).Select(offset => offset.Topic).Distinct()];
+        if (read.Count == 0)
+        {
+            return null;
+        }
+
+        var prepared = await cluster.Backend.MirroredGroups.PrepareAsync(cancellation);
+        if (prepared != ErrorCode.None)
+        {
+            findings.Problem(Findings.Busy, $"{TopicNames.ConsumerOffsets} cannot be created: {prepared.KafkaName()}.");
+            return null;
+        }
+
+        return await CopiedEnds.AskAsync(cluster, mirror, read, cancellation);
+    }
+
     // Where the source has other records than the copy, its offsets would skip some.
     private bool IsSound(SourceOffset offset) =>
-        _topics[offset.Topic] is var topic
+        _topics.GetValueOrDefault(offset.Topic) is { } topic
         && topic.PartitionOrNull(offset.Partition) is not null
         && cluster.Backend.Parts.Metadata.Image.TopicOrNull(topic.Id)?.Mirror is { } now
         && !SavepointRules.IsInDoubt(now[offset.Partition]);
@@ -180,7 +308,13 @@ internal sealed class OffsetCopy(
             ? cluster.Backend.Parts.Metadata.Image.Topics[TopicNames.ConsumerOffsets].Partitions[shard].Leader
             : PartitionImage.NoLeader;
 
-    private async Task<List<MirroredCommit>> SendAsync(IGrouping<int, MirroredGroup> ofNode)
+    private async Task<List<MirroredCommit>> SendAsync(IEnumerable<MirroredGroup> pieces)
+    {
+        var answers = await Task.WhenAll(pieces.GroupBy(piece => CoordinatorOf(piece.Id)).Select(SendToNodeAsync));
+        return [.. answers.SelectMany(answer => answer)];
+    }
+
+    private async Task<List<MirroredCommit>> SendToNodeAsync(IGrouping<int, MirroredGroup> ofNode)
     {
         List<MirroredCommit> commits = [];
         var isAway = ofNode.Key == PartitionImage.NoLeader;

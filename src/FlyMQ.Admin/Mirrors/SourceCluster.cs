@@ -40,7 +40,7 @@ internal sealed class SourceCluster : IDisposable
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
         _given = BrokerAddress.ParseList(source.Bootstrap);
         _bootstrap = new ClusterClient(_given, _settings);
-        ClusterId = clusterId;
+        (ClusterId, Time) = (clusterId, parts.Time);
     }
 
     /// <summary>The most topics that are described. This cluster could not hold more.</summary>
@@ -55,6 +55,9 @@ internal sealed class SourceCluster : IDisposable
     public Dictionary<string, ListedTopic> Topics { get; private set; } = [];
 
     public IReadOnlyCollection<int> Brokers => _brokers.Keys;
+
+    /// <summary>The time of this node.</summary>
+    public TimeProvider Time { get; }
 
     /// <summary>Reads the brokers and topics again. Call it before anything else.</summary>
     /// <param name="withRights">Also asks what the user may do with each topic.</param>

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Patterns;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
@@ -8,13 +11,29 @@ namespace FlyMQ.Admin.Mirrors;
 
 internal sealed record SourceOffset(string Topic, int Partition, long Offset, string Metadata);
 
-/// <param name="Offsets">Sorted. A share group has none.</param>
+/// <param name="Offsets">Sorted. A share group has its lowest unfinished ones, with metadata that changes with its jobs.</param>
 internal sealed record SourceGroup(string Id, bool HasMembers, IReadOnlyList<SourceOffset> Offsets)
 {
-    public bool IsShareGroup { get; init; }
+    /// <summary>As ListGroups names it, in lower case. Empty for a group that has only keys, and before Kafka 3.8.</summary>
+    public string Type { get; init; } = "";
+
+    public bool IsShareGroup => Type == "share";
+
+    /// <summary>Before the source was asked, in ms since 1970.</summary>
+    public long ReadAtMs { get; init; }
+
+    /// <summary>Those of a share group, if the source tells them.</summary>
+    public IReadOnlyDictionary<(string Topic, int Partition), SourceJobs> Jobs { get; init; } =
+        FrozenDictionary<(string Topic, int Partition), SourceJobs>.Empty;
+
+    /// <summary>Its own keys, and the defaults that matter to its kind. Null if they are not known.</summary>
+    public IReadOnlyList<SourceGroupKey>? Keys { get; init; }
+
+    /// <summary>It has offsets in topics that are not copied.</summary>
+    public bool ReadsOthers { get; init; }
 }
 
-/// <summary>Reads the committed offsets of a source's groups, with requests that Kafka 2.8 knows.</summary>
+/// <summary>Reads the positions and keys of a source's groups. Committed offsets need only what Kafka 2.8 knows.</summary>
 internal static class SourceGroups
 {
     private const int GroupsOfRequest = 100,
@@ -24,7 +43,7 @@ internal static class SourceGroups
     private const short BatchesSince = 8;
 
     /// <summary>Asks each broker for the groups that it coordinates.</summary>
-    /// <param name="isCopied">Chooses the topics. A group without offsets in them is left out, unless it is a share group.</param>
+    /// <param name="isCopied">Chooses the topics. A group that has offsets only in others is left out.</param>
     /// <param name="findings">Takes the failures of single brokers, and the groups that are refused.</param>
     public static async Task<List<SourceGroup>> GroupsAsync(
         this SourceCluster source,
@@ -39,7 +58,8 @@ internal static class SourceGroups
             return [];
         }
 
-        var bytes = 0L;
+        var (bytes, readAtMs) = (0L, source.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var answering = -1;
         ConcurrentQueue<string> refused = [];
         var matches = TextPattern.ForTopics(pattern)!;
         var names = source.Topics.Values.DistinctBy(t => t.TopicId).ToDictionary(t => t.TopicId, t => t.Name!);
@@ -52,7 +72,54 @@ internal static class SourceGroups
             );
         }
 
-        return [.. answers.SelectMany(a => a).DistinctBy(g => g.Id).OrderBy(g => g.Id, StringComparer.Ordinal)];
+        var all = answers.SelectMany(a => a).DistinctBy(g => g.Id).ToDictionary(group => group.Id);
+        if (answering >= 0)
+        {
+            await findings.TryAsync(() => AddKeysAsync(isListedWhole: answers.Count == source.Brokers.Count));
+        }
+
+        return
+        [
+            .. all
+                .Values.Where(group => group.Offsets.Count > 0 || group.Keys is not null)
+                .OrderBy(group => group.Id, StringComparer.Ordinal),
+        ];
+
+        async Task AddKeysAsync(bool isListedWhole)
+        {
+            var configured = await source.ConfiguredGroupsAsync(answering, findings, cancellation);
+
+            // A broker that has not answered may have positions of such a group, and those come before its keys.
+            foreach (var id in isListedWhole ? configured?.Except(refused).Where(id => matches.IsMatch(id)) ?? [] : [])
+            {
+                all.TryAdd(id, new SourceGroup(id, HasMembers: false, []));
+            }
+
+            var wanted = all.Values.Where(group =>
+                (group.Offsets.Count > 0 || !group.ReadsOthers)
+                && (group.Type is "share" or "consumer" || configured?.Contains(group.Id) == true)
+            );
+            await source.GroupKeysAsync([.. wanted.Select(group => group.Id)], Take, cancellation);
+
+            void Take(string id, List<SourceGroupKey>? keys)
+            {
+                var summary = $"The mirror's user needs DescribeConfigs on the group {id}, to copy its keys.";
+                if (keys is not null)
+                {
+                    all[id] = all[id] with { Keys = Deciding(all[id], keys) };
+                    Charge(all[id].Keys!.Sum(key => BytesOfOffset + (sizeof(char) * (long)key.Value.Length)));
+                }
+                else if (all[id].IsShareGroup)
+                {
+                    findings.Problem(Findings.MissingRight, summary);
+                }
+                else if (configured?.Contains(id) != false)
+                {
+                    // Its members work without them.
+                    findings.Note(GroupKeyRules.LeftOut, summary);
+                }
+            }
+        }
 
         async Task<List<SourceGroup>> ReadAsync(int broker, BrokerConnection connection)
         {
@@ -63,10 +130,30 @@ internal static class SourceGroups
             var listed = listing
                 .Groups.Where(group => matches.IsMatch(group.GroupId))
                 .ToLookup(group => group.GroupType.Equals("share", StringComparison.OrdinalIgnoreCase));
-            List<SourceGroup> groups =
-            [
-                .. listed[true].Select(group => new SourceGroup(group.GroupId, false, []) { IsShareGroup = true }),
-            ];
+            answering = broker;
+            List<SourceGroup> groups = [];
+            foreach (var group in listed[true])
+            {
+                var shares = new SourceShares(connection, group.GroupId, Charge, cancellation);
+                if (await shares.StartsAsync() is not { } starts)
+                {
+                    refused.Enqueue(group.GroupId);
+                    continue;
+                }
+
+                var copied = Chosen(starts);
+                var jobs = await shares.JobsAsync(copied);
+                var versioned = copied.ConvertAll(start =>
+                    jobs.GetValueOrDefault((start.Topic, start.Partition))?.Head is { } head
+                        ? start with
+                        {
+                            Metadata = $"{head.StateEpoch} {head.LoadEpoch} {head.Sequence}",
+                        }
+                        : start
+                );
+                groups.Add(GroupOf(group, versioned, starts.Count) with { Jobs = jobs });
+            }
+
             var isBatched = connection.VersionOf(OffsetFetchRequest.Api) >= BatchesSince;
             foreach (var together in listed[false].Chunk(isBatched ? GroupsOfRequest : 1))
             {
@@ -83,25 +170,38 @@ internal static class SourceGroups
 
                     List<SourceOffset> offsets =
                     [
-                        .. OffsetsOf(group.GroupId, answer, isBatched, names)
-                            .Where(offset => offset.Offset >= 0 && isCopied(offset.Topic))
-                            .OrderBy(offset => offset.Topic, StringComparer.Ordinal)
-                            .ThenBy(offset => offset.Partition),
+                        .. OffsetsOf(group.GroupId, answer, isBatched, names).Where(offset => offset.Offset >= 0),
                     ];
-                    Charge(offsets);
-                    if (offsets.Count > 0)
-                    {
-                        groups.Add(new(group.GroupId, group.GroupState is not ("Empty" or "Dead" or ""), offsets));
-                    }
+                    groups.Add(GroupOf(group, Chosen(offsets), offsets.Count));
                 }
             }
 
             return groups;
         }
 
-        void Charge(List<SourceOffset> offsets)
+        SourceGroup GroupOf(ListGroupsResponse.ListedGroup group, List<SourceOffset> copied, int allOffsets) =>
+            new(group.GroupId, copied.Count > 0 && group.GroupState is not ("Empty" or "Dead" or ""), copied)
+            {
+                Type = group.GroupType.ToLowerInvariant(),
+                ReadAtMs = readAtMs,
+                ReadsOthers = allOffsets > copied.Count,
+            };
+
+        List<SourceOffset> Chosen(List<SourceOffset> offsets)
         {
-            var more = offsets.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length));
+            List<SourceOffset> copied =
+            [
+                .. offsets
+                    .Where(offset => isCopied(offset.Topic))
+                    .OrderBy(offset => offset.Topic, StringComparer.Ordinal)
+                    .ThenBy(offset => offset.Partition),
+            ];
+            Charge(copied.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length)));
+            return copied;
+        }
+
+        void Charge(long more)
+        {
             if (Interlocked.Add(ref bytes, more) > source.MaxOffsetBytes)
             {
                 throw new RefusedException(
@@ -110,6 +210,21 @@ internal static class SourceGroups
                 );
             }
         }
+    }
+
+    // Each default of a share group says what becomes of jobs. The built-in ones of other groups only suit their broker.
+    private static List<SourceGroupKey> Deciding(SourceGroup group, List<SourceGroupKey> keys)
+    {
+        var isQueue =
+            group.IsShareGroup
+            || (
+                group.Type.Length == 0
+                && keys.Exists(key => key.Level == ConfigSource.Group && ShareConfigs.Has(key.Key))
+            );
+        return keys.FindAll(key =>
+            key.Level == ConfigSource.Group
+            || (ShareConfigs.Has(key.Key) ? isQueue : !isQueue && key.Level != ConfigSource.Default)
+        );
     }
 
     private static OffsetFetchRequest RequestOf(ListGroupsResponse.ListedGroup[] groups, bool isBatched) =>

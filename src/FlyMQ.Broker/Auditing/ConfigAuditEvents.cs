@@ -27,6 +27,6 @@ internal static class ConfigAuditEvents
         from key in before.Keys.Union(after.Keys).Union(named).Order(StringComparer.Ordinal)
         let old = before.GetValueOrDefault(key)
         let now = after.GetValueOrDefault(key)
-        where (old != now || named.Contains(key)) && key != ShareConfigs.DeadLetterUser
+        where (old != now || named.Contains(key)) && key is not (ShareConfigs.DeadLetterUser or Mirroring.MirroredGroupKeys.Key)
         select ConfigTable.Of(type)?.Find(key) is { Sensitive: true } ? new AuditChange(key, old is null ? null : Hidden, now is null ? null : Hidden) : new AuditChange(key, old, now);
 }

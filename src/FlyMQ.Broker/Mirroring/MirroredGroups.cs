@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
@@ -8,7 +9,12 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Mirroring;
 
 /// <summary>Offsets that one group has committed at a mirror's source.</summary>
-internal sealed record MirroredGroup(string Id, IReadOnlyList<MirroredOffset> Offsets);
+/// <param name="Shares">In their place, the positions of a share group. They need metadata.version 36.</param>
+internal sealed record MirroredGroup(
+    string Id,
+    IReadOnlyList<MirroredOffset> Offsets,
+    IReadOnlyList<MirroredShare>? Shares = null
+);
 
 /// <summary>Gives the offsets of a source's groups to the shards of this node.</summary>
 internal sealed class MirroredGroups(GroupCoordinator groups, ITopicCreation creation, IMetadataQuorum metadata)
@@ -28,15 +34,28 @@ internal sealed class MirroredGroups(GroupCoordinator groups, ITopicCreation cre
             .AskForNodeAsync(
                 group.Id,
                 (shard, effects, now) =>
-                    MirroredOffsets.Commit(shard, group.Id, group.Offsets.Where(IsBeingCopied), effects, now),
+                    group.Shares is { } shares
+                        ? shard.Shares.Follow(
+                            group.Id,
+                            shares.Where(share => IsBeingCopied(share.TopicId)),
+                            effects,
+                            now
+                        )
+                        : MirroredOffsets.Commit(
+                            shard,
+                            group.Id,
+                            group.Offsets.Where(offset => IsBeingCopied(offset.TopicId)),
+                            effects,
+                            now
+                        ),
                 error => new MirroredCommit(group.Id, error, []),
-                group.Offsets.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length)),
+                group.Offsets.Sum(offset => BytesOfOffset + (sizeof(char) * (long)offset.Metadata.Length))
+                    + (group.Shares?.Sum(share => BytesOfOffset + (share.Jobs?.LongLength ?? 0)) ?? 0),
                 cancellation
             )
             .AsTask()
             // The answer comes on the shard's thread.
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    private bool IsBeingCopied(MirroredOffset offset) =>
-        metadata.Image.TopicOrNull(offset.TopicId) is { Mirror.IsPromoting: false };
+    private bool IsBeingCopied(Guid topicId) => metadata.Image.TopicOrNull(topicId) is { Mirror.IsPromoting: false };
 }

@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Sharing;
 
 /// <summary>
 /// Holds dead letters to the rights of the user who has last set a key that says which records go where. That user is
-/// stored among the group's keys, under a name that no request can read or change.
+/// stored among the group's keys, under a name that no request can change, and that only a mirror asks for.
 /// </summary>
 internal static class DeadLetterRights
 {
@@ -99,6 +99,23 @@ internal static class DeadLetterRights
         return access.Allows(user, AclOperation.Read, Resource.Topic(source))
             ? null
             : Advised("The user who has set them up may not read the records' topic.");
+    }
+
+    /// <summary>Whether a text, which may come from another cluster, is the stored user of a topic's letters.</summary>
+    public static bool NamesUserOf(string stored, string topic)
+    {
+        var prefix = PrefixOf(topic);
+        try
+        {
+            return stored.StartsWith(prefix, StringComparison.Ordinal)
+                && stored[prefix.Length..] is var user
+                && user.Count(c => c == ' ') >= 2
+                && RememberedUser.Parse(user).ToString() == user;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
     }
 
     private static string Advised(string reason) =>

@@ -17,7 +17,7 @@ internal sealed record MirroredOffset(
     long Replaces = -1
 );
 
-/// <summary>An offset here that is further than the source's, and has stayed.</summary>
+/// <summary>An offset here that has stayed: it is further than the source's, or a client has committed it here.</summary>
 /// <param name="IsMirrored">False if a client of this cluster has committed it.</param>
 internal sealed record OffsetAhead(string Topic, int Partition, long Offset, bool IsMirrored);
 
@@ -47,7 +47,8 @@ internal static class MirroredOffsets
             var known = here.GetValueOrDefault((offset.Topic, offset.Partition));
             known = known?.TopicId == offset.TopicId ? known : null;
             var wanted = Math.Min(offset.Offset, offset.Copied);
-            var isAhead = known?.Offset > offset.Offset;
+            var isAhead =
+                known?.Offset > offset.Offset || (known is { IsMirrored: false } && known.Offset != offset.Offset);
             if (isAhead && !(known!.IsMirrored && known.Offset == offset.Replaces))
             {
                 ahead.Add(new OffsetAhead(offset.Topic, offset.Partition, known.Offset, known.IsMirrored));

@@ -42,6 +42,8 @@ internal sealed class KafkaNodes : IAsyncDisposable
                 transaction.state.log.replication.factor=3
                 transaction.state.log.min.isr=2
                 transaction.state.log.num.partitions=3
+                share.coordinator.state.topic.replication.factor=3
+                share.coordinator.state.topic.num.partitions=3
                 broker.heartbeat.interval.ms=500
                 broker.session.timeout.ms=4000
                 log.cleaner.backoff.ms=1000

@@ -8,9 +8,6 @@ namespace FlyMQ.Protocol.Tests.Messages;
 /// <summary>The records of <c>__consumer_offsets</c> against Kafka's list of them; skipped where that is not at hand.</summary>
 public sealed class CoordinatorRecordsTests
 {
-    /// <summary>Tags from here on are FlyMQ's own. Kafka skips them.</summary>
-    private const int FirstOwnTag = 10_000;
-
     [Theory]
     [InlineData(nameof(OffsetCommitKey), 0, "LegacyOffsetCommitKey key=0 v0")]
     [InlineData(nameof(OffsetCommitKey), 1, "OffsetCommitKey key=1 v0")]
@@ -39,7 +36,7 @@ public sealed class CoordinatorRecordsTests
         var parts = fields.Where(f => f.IsIn(version) && f.Tag is null).Select(f => Field(layout, f, version)).ToList();
         if (layout.IsFlexible(version))
         {
-            var tagged = fields.Where(f => f.IsIn(version) && f.Tag < FirstOwnTag)
+            var tagged = fields.Where(f => f.IsIn(version) && f.Tag < MessageLayout.FirstOwnTag)
                 .Select(f => string.Create(CultureInfo.InvariantCulture, $"{f.Tag}: {Field(layout, f, version)}"));
             parts.Add($"tagged({string.Join(", ", tagged)})");
         }

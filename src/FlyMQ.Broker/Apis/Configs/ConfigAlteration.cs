@@ -117,7 +117,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
                 continue;
             }
 
-            change = DeadLetterRights.WithUser(change, image, configs, context.Client);
+            change = Mirroring.MirroredGroupKeys.Keeping(DeadLetterRights.WithUser(change, image, configs, context.Client), image);
             if (change.Resource.Type == ConfigResourceType.BrokerLogger)
             {
                 ofLoggers.Add(new Accepted(i, change));
@@ -152,7 +152,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             Entries =
             [
                 .. change.Entries
-                    .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || (e.Key != ShareConfigs.DeadLetterUser && image.ConfigsOf(change.Resource).ContainsKey(e.Key)))
+                    .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || (e.Key is not (ShareConfigs.DeadLetterUser or Mirroring.MirroredGroupKeys.Key) && image.ConfigsOf(change.Resource).ContainsKey(e.Key)))
                     .Select(e => e switch
                     {
                         { Operation: ConfigOperation.Set, Value: { } value } => e with { Value = table.Canonical(e.Key, value) },

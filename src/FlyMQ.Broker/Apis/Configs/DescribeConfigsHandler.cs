@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -47,6 +48,13 @@ internal sealed class DescribeConfigsHandler(IMetadataQuorum metadata, ConfigRes
                 : HasOnlyDefaults(image, resource) && ++ofDefaults > MaxDefaults ? $"More than {MaxDefaults} resources without settings of their own in one request."
                 : null;
             var result = refusal is null ? Describe(image, request, resource, shared) : Refused(resource, refusal);
+            if (asked.Type == ConfigResourceType.Group && resource.ConfigurationKeys is [ShareConfigs.DeadLetterUser] && result.ErrorCode == ErrorCode.None
+                && image.ConfigsOf(asked).TryGetValue(ShareConfigs.DeadLetterUser, out var user) && context.IsAllowedWithoutAudit(AclOperation.DescribeConfigs, Resource.Cluster))
+            {
+                // A mirror asks for it. It names a user, so a right on the group is not enough.
+                result.Configs = [new ConfigResult { Name = ShareConfigs.DeadLetterUser, Value = user, ReadOnly = true, ConfigSource = (sbyte)ConfigSource.Group }];
+            }
+
             response.Results.Add(result);
             text += result.Configs.Sum(TextOf);
         }

@@ -41,7 +41,10 @@ internal sealed class DescribeShareGroupOffsetsHandler(GroupCoordinator groups, 
             .ReadEachAsync(
                 wanted[true],
                 asked => asked.GroupId,
-                (shard, asked, now) => Read(asked, shard.Shares.Find(asked.GroupId), room, now),
+                (shard, asked, now) =>
+                    asked.JobsFrom >= 0
+                        ? ReadJobs(asked, shard.Shares.Find(asked.GroupId), room, now)
+                        : Read(asked, shard.Shares.Find(asked.GroupId), room, now),
                 (asked, error) => new Found(asked, error),
                 context
             )
@@ -85,6 +88,26 @@ internal sealed class DescribeShareGroupOffsetsHandler(GroupCoordinator groups, 
         return new Found(asked, ErrorCode.None, positions);
     }
 
+    private static Found ReadJobs(Asked.Group asked, ShareGroup? group, AnswerRoom room, ShardContext now)
+    {
+        Dictionary<TopicIdPartition, byte[]> jobs = [];
+        var bytes = 0L;
+        var partitions =
+            from topic in asked.Topics ?? []
+            let id = now.Topics.IdOf(topic.TopicName) ?? Guid.Empty
+            from index in topic.Partitions
+            select new TopicIdPartition(id, index);
+        foreach (var partition in partitions.TakeWhile(_ => bytes < JobRanges.RangeBytes))
+        {
+            jobs[partition] = JobRanges.Read(group?.Positions.Partitions.GetValueOrDefault(partition), asked.JobsFrom);
+            bytes += PartitionBytes + jobs[partition].Length;
+        }
+
+        return room.TryTake(bytes)
+            ? new Found(asked, ErrorCode.None, Jobs: jobs)
+            : new Found(asked, ErrorCode.CoordinatorLoadInProgress);
+    }
+
     private Answered.Group Shown(
         Found found,
         Dictionary<TopicIdPartition, (long Start, long HighWatermark)> bounds,
@@ -108,6 +131,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(GroupCoordinator groups, 
                     LeaderEpoch = progress?.LeaderEpoch ?? 0,
                     Lag = (isLed ? progress?.LagIn(log.Start, log.HighWatermark) : null) ?? -1,
                     ErrorCode = isAllowed ? ErrorCode.None : ErrorCode.TopicAuthorizationFailed,
+                    // Only once, however often the request names the partition.
+                    Jobs = isAllowed && found.Jobs is { } all && all.Remove(partition, out var jobs) ? jobs : [],
                 };
             });
             answer.Topics.Add(
@@ -134,6 +159,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(GroupCoordinator groups, 
     private sealed record Found(
         Asked.Group Asked,
         ErrorCode Error,
-        Dictionary<TopicIdPartition, ShareProgress?>? Positions = null
+        Dictionary<TopicIdPartition, ShareProgress?>? Positions = null,
+        Dictionary<TopicIdPartition, byte[]>? Jobs = null
     );
 }

@@ -1,3 +1,4 @@
+using FlyMQ.Coordination.Offsets;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.ShareGroups;
@@ -140,6 +141,25 @@ internal sealed class ShareGroups(
         return !group.IsEmpty ? ErrorCode.NonEmptyGroup
             : starts.Count == 0 || Positions.TryReset(group, starts, payer, effects) ? ErrorCode.None
             : ErrorCode.CoordinatorNotAvailable;
+    }
+
+    /// <summary>Gives a group without members the positions of a mirror's source. Creates the group if there is none.</summary>
+    public MirroredCommit Follow(
+        string groupId,
+        IEnumerable<MirroredShare> shares,
+        Effects effects,
+        ShardContext context
+    )
+    {
+        if (CreationProblem(groupId) is var error and not ErrorCode.None)
+        {
+            return new MirroredCommit(groupId, error, []);
+        }
+
+        var group = Find(groupId) ?? newGroup(groupId, context);
+        return group.IsEmpty
+            ? new MirroredShares(group, Charges.Account, Positions.NewStateEpoch).Take(shares, effects, context)
+            : new MirroredCommit(groupId, ErrorCode.NonEmptyGroup, []);
     }
 
     /// <summary>Forgets the positions that a group without members has in some topics.</summary>

@@ -124,7 +124,8 @@ internal sealed class SharePosition
     public IEnumerable<ShareRecord> Records =>
         HeadRecord is null ? PageRecords.Values : PageRecords.Values.Prepend<ShareRecord>(HeadRecord);
 
-    public bool AwaitsLetters => Pages.Any(ListsDying);
+    /// <summary>The letters of a mirror's position are its source's to write, until a worker fetches here.</summary>
+    public bool AwaitsLetters => Head is { MirroredAtMs: 0 } && Pages.Any(ListsDying);
 
     public static bool ListsDying(SharePageValue page) => page.Runs.Exists(run => run.Death != 0);
 

@@ -101,6 +101,10 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             effects.Records.Add(new ShareHeadRecord(group.Id, partition, fence));
         }
 
+        // A leader that has only looked at a mirror's position does not take it from the mirror.
+        var isSame = pages.Count == 0 && (head.NextOffset, head.Redrives) == (before.NextOffset, before.Redrives);
+        head.MirroredAtMs = isSame ? before.MirroredAtMs : 0;
+
         // The head comes last. Without it, the records that only the new pages list count as unread.
         effects.MaySplit = true;
         foreach (var page in pages.Where(page => !page.IsEmpty() || position.PageRecords.ContainsKey(page.Number)))
@@ -148,6 +152,13 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
         return true;
     }
 
+    /// <summary>It is random, because one that counts would begin again after a deletion.</summary>
+    public long NewStateEpoch()
+    {
+        var id = newId().ToByteArray();
+        return BinaryPrimitives.ReadInt64LittleEndian(id) ^ BinaryPrimitives.ReadInt64LittleEndian(id.AsSpan(8));
+    }
+
     /// <summary>The same position with other numbers that fence.</summary>
     private static ShareHeadValue Fenced(ShareHeadValue head, int leaderEpoch, int loadEpoch, long sequence) =>
         new()
@@ -165,6 +176,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             MissingAtFirst = head.MissingAtFirst,
             CompactedJobsLeft = head.CompactedJobsLeft,
             BeginsAtStart = head.BeginsAtStart,
+            MirroredAtMs = head.MirroredAtMs,
         };
 
     /// <summary>Replaces the pages of earlier state epochs with their dead jobs. Without a head, they were being deleted.</summary>
@@ -178,18 +190,13 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             },
         ];
 
-    // The state epoch is random, because one that counts would begin again after a deletion.
-    private ShareHeadValue NewHead(long nextOffset, int leaderEpoch)
-    {
-        var id = newId().ToByteArray();
-        return new ShareHeadValue
+    private ShareHeadValue NewHead(long nextOffset, int leaderEpoch) =>
+        new()
         {
-            StateEpoch =
-                BinaryPrimitives.ReadInt64LittleEndian(id) ^ BinaryPrimitives.ReadInt64LittleEndian(id.AsSpan(8)),
+            StateEpoch = NewStateEpoch(),
             LeaderEpoch = leaderEpoch,
             NextOffset = nextOffset,
         };
-    }
 }
 
 /// <summary>The answer to a load. Head and pages are null after an error.</summary>

@@ -60,6 +60,10 @@ public sealed partial class ShareHeadValue
     [Tag(8)]
     public bool BeginsAtStart { get; set; }
 
+    /// <summary>When a mirror has read this position at its source, in ms since 1970. 0 once it has been changed here.</summary>
+    [Tag(9)]
+    public long MirroredAtMs { get; set; }
+
     /// <summary>Offsets in a partition of a dead-letter topic.</summary>
     public sealed partial class LetterRange
     {

@@ -11,6 +11,10 @@ public sealed partial class DescribeShareGroupOffsetsRequest
         public string GroupId { get; set; } = "";
 
         public List<Topic>? Topics { get; set; }
+
+        /// <summary>FlyMQ's own: asks for the jobs of the named partitions from this offset on, in place of their lag.</summary>
+        [Tag(10_000)]
+        public long JobsFrom { get; set; } = -1;
     }
 
     public sealed partial class Topic
@@ -62,5 +66,9 @@ public sealed partial class DescribeShareGroupOffsetsResponse
         public ErrorCode ErrorCode { get; set; }
 
         public string? ErrorMessage { get; set; }
+
+        /// <summary>FlyMQ's own: a <see cref="Coordinator.ShareJobsValue"/>. Empty if the answer has no room for it.</summary>
+        [Tag(10_000)]
+        public byte[] Jobs { get; set; } = [];
     }
 }

@@ -26,6 +26,7 @@ internal sealed class TwoBrokers : IAsyncDisposable
                 new("User:mirror", "Topic", "*", "Read"),
                 new("User:mirror", "Topic", "*", "DescribeConfigs"),
                 new("User:mirror", "Group", "*", "Describe"),
+                new("User:mirror", "Group", "*", "DescribeConfigs"),
                 new("User:mirror", "Cluster", "kafka-cluster", "Describe"),
                 new("User:mirror", "Cluster", "kafka-cluster", "DescribeConfigs")
             );

@@ -168,6 +168,11 @@ internal static class AdminSamples
         Offsets: [new("billing", [new("orders", Guid.AllBitsSet, 1, 300, "note", 200, 400)])]
     );
 
+    private static readonly ReportRequest MirroredShares = new(
+        ReportKind.MirroredOffsets,
+        Offsets: [new("workers", [], [new("jobs", Guid.AllBitsSet, 1, 50, 300, 200, [1, 2], 100)])]
+    );
+
     private static readonly NodeReport OfMirroredTransactions = new(
         2,
         Mirror: new([
@@ -233,6 +238,7 @@ internal static class AdminSamples
                 NodeJson.Default.ReportRequest
             ),
             Json($"{Answer}-RecordCounts", new NodeReport(2, Counts: [280, null]), NodeJson.Default.NodeReport),
+            Json($"{Request}-MirroredShares", MirroredShares, NodeJson.Default.ReportRequest),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
             Json(
                 $"{Request}-MirroredTransactions",

@@ -81,12 +81,16 @@ public final class Move {
             right(ResourceType.TOPIC, "*", AclOperation.READ),
             right(ResourceType.TOPIC, "*", AclOperation.DESCRIBE_CONFIGS),
             right(ResourceType.GROUP, "*", AclOperation.DESCRIBE),
+            right(ResourceType.GROUP, "*", AclOperation.DESCRIBE_CONFIGS),
+            right(ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE_CONFIGS),
             right(ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE))).all().get();
         kafka.admin().createTopics(List.of(
             topic(Load.PLAIN, Map.of("retention.ms", "123456789")),
             topic(Load.COMPACTED, Map.of("cleanup.policy", "compact", "segment.ms", "3000", "min.cleanable.dirty.ratio", "0.01")),
             topic(Load.TRANSACTIONAL, Map.of("message.timestamp.type", "LogAppendTime")),
+            topic(Queue.TOPIC, Map.of()),
             topic("other", Map.of()))).all().get();
+        Queue.begin(kafka);
         load = new Load(kafka, "kafka");
         group = new Group(kafka);
         load.advance(10);
@@ -137,7 +141,9 @@ public final class Move {
         Cluster.partitionsOf(List.of(Load.TRANSACTIONAL)).forEach(partition -> endsHere.merge(partition, 1L, Long::sum));
         expect("the ends, with one marker for the open transaction", endsHere, flymq.offsets(Load.TOPICS, OffsetSpec.latest()));
         expect("the starts", kafka.offsets(Group.TOPICS, OffsetSpec.earliest()), flymq.offsets(Group.TOPICS, OffsetSpec.earliest()));
-        expect("the topics", Set.copyOf(Load.TOPICS), flymq.admin().listTopics().names().get());
+        Set<String> topics = new TreeSet<>(Load.TOPICS);
+        topics.add(Queue.TOPIC);
+        expect("the topics", topics, flymq.admin().listTopics().names().get());
         forgotten.abortTransaction();
         for (String isolation : List.of("read_uncommitted", "read_committed")) {
             var here = flymq.read(Load.TOPICS, isolation, ends);
@@ -163,8 +169,9 @@ public final class Move {
         return List.copyOf(last.values());
     }
 
-    /** The same producers and the same group, at FlyMQ. */
+    /** The same producers and the same groups, at FlyMQ. */
     private void goOn() throws Exception {
+        Queue.goOn(flymq);
         var committed = kafka.committed(Group.ID);
         expect("the group's offsets", committed, flymq.committed(Group.ID));
         var later = new Load(flymq, "flymq");
