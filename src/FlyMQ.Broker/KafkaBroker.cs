@@ -182,6 +182,8 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     internal MirrorChecks MirrorChecks { get; } = new();
 
+    internal SchemaCopies SchemaCopies { get; } = new();
+
     /// <summary>Null until the cluster tiers a topic.</summary>
     internal TierServices? Tiering => _tiering;
 
@@ -431,7 +433,7 @@ public sealed class KafkaBroker : IAsyncDisposable
     private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private MirrorServices NewMirroring(BrokerParts parts) => new(
-        new MirrorParts(parts.Metadata, _partitions, parts.Logs, parts.SourceSeal, parts.Work, parts.Guard, _memory.Threads.FileReaders, parts.Time, new MirrorEvents(parts.Loggers.CreateLogger("FlyMQ.Mirrors"))),
+        new MirrorParts(parts.Metadata, _partitions, parts.Logs, parts.SourceSeal, parts.Work, parts.Guard, _memory.Threads.FileReaders, parts.Time, new MirrorEvents(parts.Loggers.CreateLogger("FlyMQ.Mirrors")), SchemaCopies),
         parts.Failed);
 
     private ValueTask EndMirroringAsync() => _mirroring?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -489,7 +491,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeTransactionsHandler(_transactions.Coordinator))
             .Add(new ListTransactionsHandler(_transactions.Coordinator, parts.Time))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
-            .Add(NamingLeaders(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate)))
+            .Add(NamingLeaders(new SchemaTellingHandler(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate), parts.Metadata, parts.Time)))
             .Add(NamingLeaders(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId)))
             .Add(new JoinGroupHandler(_groups))
             .Add(Assigning(new SyncGroupHandler(_groups), static answer => answer.ErrorCode == ErrorCode.None))

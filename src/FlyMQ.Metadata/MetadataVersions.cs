@@ -32,6 +32,9 @@ public static class MetadataVersions
     /// <summary>The cold pages of share groups, which hold their dead and delayed jobs, and the keys that came with them.</summary>
     internal const short DeadJobs = 36;
 
+    /// <summary>The schemas that follow a mirror's source, and the ids that a cluster keeps for itself.</summary>
+    internal const short MirroredSchemas = DeadJobs;
+
     /// <summary>The bucket as a backup: its history, its savepoints, and the commands that serve them.</summary>
     internal const short Backups = DeadJobs;
 

@@ -24,7 +24,10 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
         var plan = await _target.RunAsync($"{create} --dry-run");
         Assert.Contains(plan.Rows, row => row.StartsWith("moved.a 2 2 ", StringComparison.Ordinal));
         Assert.Contains(@"Groups odd\u001B[2J", plan.Rows);
+        Assert.Contains("- Quotas. They follow with --quotas.", plan.Lines);
         Assert.Equal(0, _target.PartitionsOf("moved.a"));
+        (await _target.TryAsync($"{create} --schemas-user key")).FailedWith("Add --schemas-from");
+        (await _target.TryAsync($"{create} --schemas-from registry")).FailedWith("--schemas-from is no address");
 
         await _target.RunAsync($"{create} --throttle 1MiB");
         var status = await UntilAsync("mirror status old --partitions", "moved.a 0 2 2 0 0s -", "moved.b 0 1 1 0 0s -");
@@ -40,8 +43,7 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
 
         (await _target.TryAsync("topics purge moved.a --yes")).FailedWith("Delete the records at the source");
         (await _target.TryAsync($"mirror update old --from {source.Address}")).FailedWith("Add --properties");
-        var altered = await _target.RunAsync("topics alter moved.a --config segment.ms=1h");
-        Assert.Contains("The mirror old replaces", altered.Output, StringComparison.Ordinal);
+        (await _target.TryAsync("topics alter moved.a --config segment.ms=1h")).FailedWith("follows the source");
 
         await _target.RunAsync("mirror pause old");
         await _target.RunAsync("mirror update old --throttle none");

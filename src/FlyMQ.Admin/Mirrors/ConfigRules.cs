@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using static FlyMQ.Broker.Mirroring.MirroredConfigs;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -9,7 +10,15 @@ namespace FlyMQ.Admin.Mirrors;
 /// <param name="hasBucket">Topics can be tiered here.</param>
 internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, bool hasBucket)
 {
-    private const string LeftOut = "config_left_out";
+    private const string LeftOut = "config_left_out",
+        MinInsync = "min.insync.replicas",
+        TimestampDifference = "message.timestamp.difference.max.ms";
+
+    private static readonly string[] TimestampBounds =
+    [
+        "message.timestamp.after.max.ms",
+        "message.timestamp.before.max.ms",
+    ];
 
     /// <param name="here">The topic's configuration until now. Null for a topic that is to be created.</param>
     /// <returns>Null, and a problem, if a copy would lose records that the source keeps.</returns>
@@ -22,7 +31,10 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
     {
         var before = here ?? ClusterImage.NoConfigs;
         var configs = before.ToBuilder();
-        foreach (var config in source.Configs)
+        var isTiered = source.Configs.Any(config => config is { Key: TieringConfigs.Enable, Value: "true" });
+        // A source lists these only while they are set.
+        configs.RemoveRange(before.Keys.Where(key => TopicConfigs.Table.Find(key) is { IsListedOnlyIfSet: true }));
+        foreach (var config in InTodaysKeys(source.Configs).Where(c => c.IsOwn || isTiered || !IsOfTiering(c.Key)))
         {
             if (TopicConfigs.Table.Find(config.Key) is not { } key)
             {
@@ -45,14 +57,13 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
             {
                 LeaveOut(config, "It would take the topic out of this cluster's backup.");
             }
-            else if (key.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal))
+            else if (IsThrottle(key.Name))
             {
                 LeaveOut(config, "It names the source's brokers.");
             }
-            else if (!config.IsOwn && !(DecidesRecords(key.Name) && value != Inherited(key)))
+            else if (!config.IsOwn && HoldsUnset(key, value))
             {
-                // The safety of a topic is not lowered because the source leaves it to its brokers.
-                configs.RemoveRange(key.Name == "min.insync.replicas" ? [] : [key.Name]);
+                configs.Remove(key.Name);
             }
             else if (ProblemOf(key, value, replicas) is not { } problem)
             {
@@ -64,7 +75,8 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
             }
             else
             {
-                LeaveOut(config, problem);
+                configs.Remove(key.Name);
+                LeaveOut(config with { IsOwn = true }, problem);
             }
         }
 
@@ -85,8 +97,6 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
         string? ProblemOfTiering(ImmutableSortedDictionary<string, string> after) =>
             TieringConfigs.Problem(resolver, image, new(Guid.Empty, source.Name, false, [], after), before, hasBucket);
 
-        string? Inherited(ConfigKey key) => resolver.Inherited(image, ConfigResource.Topic(source.Name), key);
-
         void LeaveOut(SourceConfig config, string reason)
         {
             if (config.IsOwn)
@@ -102,25 +112,46 @@ internal sealed class ConfigRules(ClusterImage image, ConfigResolver resolver, b
         }
     }
 
-    /// <summary>These keys say which records a topic takes and keeps. So they are copied even if its brokers set them.</summary>
-    private static bool DecidesRecords(string key) =>
-        key
-            is "cleanup.policy"
-                or "retention.ms"
-                or "retention.bytes"
-                or "delete.retention.ms"
-                or "min.compaction.lag.ms"
-                or "max.compaction.lag.ms"
-                or "max.message.bytes"
-                or "message.timestamp.type";
+    /// <summary>Kafka before 4.0 has one bound for both directions. It holds where the later keys are missing or have no bound.</summary>
+    private static IEnumerable<SourceConfig> InTodaysKeys(IReadOnlyList<SourceConfig> configs)
+    {
+        if (configs.FirstOrDefault(config => config.Key == TimestampDifference) is not { } old)
+        {
+            return configs;
+        }
 
-    private static bool IsOfTiering(string key) =>
-        key.StartsWith("remote.", StringComparison.Ordinal) || key.StartsWith("local.", StringComparison.Ordinal);
+        var bounds = TimestampBounds.Select(key =>
+            configs.FirstOrDefault(config => config.Key == key && config.Value != $"{long.MaxValue}")
+            ?? old with
+            {
+                Key = key,
+            }
+        );
+        return configs.Where(config => config != old && !TimestampBounds.Contains(config.Key)).Concat(bounds);
+    }
+
+    /// <summary>Whether a topic here behaves without a key as it does with the value that the source's brokers give it.</summary>
+    private bool HoldsUnset(ConfigKey key, string value)
+    {
+        var inherited = resolver.Inherited(image, ConfigResource.Topic(""), key);
+        if (key.Name == MinInsync && key.Problem(value) is null)
+        {
+            // The safety of a topic is not lowered because the source leaves it to its brokers.
+            return int.Parse(value, CultureInfo.InvariantCulture)
+                <= int.Parse(inherited!, CultureInfo.InvariantCulture);
+        }
+
+        // Any node may come to lead. One that sets the key for itself may differ from this one.
+        var isSetOnBroker = image.Brokers.Keys.Any(node =>
+            key.BrokerSynonyms.Any(synonym => image.ConfigsOf(ConfigResource.Broker(node)).ContainsKey(synonym.Name))
+        );
+        return key.NoEffect || key.NoEffectYet || (value == key.Default && value == inherited && !isSetOnBroker);
+    }
 
     private static string? ProblemOf(ConfigKey key, string value, int replicas) =>
         key.Problem(value)
         ?? (
-            key.Name == "min.insync.replicas" && int.Parse(value, CultureInfo.InvariantCulture) > replicas
+            key.Name == MinInsync && int.Parse(value, CultureInfo.InvariantCulture) > replicas
                 ? $"The topic's replication factor is {replicas} here."
                 : null
         );

@@ -47,6 +47,14 @@ internal sealed class Findings
 
     public void Note(string reason, string summary, string? topic = null) => Add(_notes, reason, summary, topic);
 
+    public void AddRange(IEnumerable<MirrorFinding> problems, IEnumerable<MirrorFinding> notes)
+    {
+        foreach (var (list, finding) in problems.Select(p => (_problems, p)).Concat(notes.Select(n => (_notes, n))))
+        {
+            Add(list, finding.Reason, finding.Summary, finding.Topic);
+        }
+    }
+
     /// <summary>Makes a problem of a step's failure at the source.</summary>
     /// <returns>False if it has failed.</returns>
     public async Task<bool> TryAsync(Func<Task> step)

@@ -52,6 +52,7 @@ internal static class MirrorAudit
             Of("groups", settings => settings.GroupPattern ?? ""),
             Of("acls", settings => settings.CopiesAcls ? "true" : "false"),
             Of("quotas", settings => settings.CopiesQuotas ? "true" : "false"),
+            Of("schemas", settings => settings.RegistryUrl ?? (settings.CopiesSchemas ? "true" : "false")),
             Of("paused", settings => settings.IsPaused ? "true" : "false"),
             Of("throttle_bytes_per_second", settings => $"{settings.ThrottleBytesPerSecond}"),
         ];

@@ -1,3 +1,4 @@
+using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Mirroring;
@@ -7,7 +8,7 @@ using FlyMQ.Metadata.Mirrors;
 namespace FlyMQ.Admin.Mirrors;
 
 /// <summary>
-/// Lets the topics, rules, quotas and offsets of one mirror follow, while this node is the controller. It ends with the
+/// Lets the topics, schemas, rules, quotas and offsets of one mirror follow, while this node is the controller. It ends with the
 /// mirror's promotion or deletion. Touched by its own task only.
 /// </summary>
 internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
@@ -15,12 +16,16 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     private const int TickMs = 1000,
         FailureMs = 5000,
         LongestComparisonMs = 30_000,
-        LongestOffsetsMs = 10_000;
+        LongestOffsetsMs = 10_000,
+        LongestSchemasMs = 60_000;
 
     /// <summary>The pause for each thing that a round has read. It keeps the rounds near a thousandth of a core.</summary>
     private const int MsOfPartition = 5,
         MsOfTopic = 25,
         MsOfOffset = 2;
+
+    /// <summary>A registry is left alone for so many times as long as its reading has taken.</summary>
+    private const int RestOfRegistry = 20;
 
     private readonly MirrorControlEvents _events = new(cluster.Backend.Parts.Loggers.CreateLogger("FlyMQ.Mirrors"));
     private SourceCluster? _source;
@@ -28,6 +33,11 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     private long _revision = -1;
     private Round _comparison = Round.Due,
         _offsets = Round.Due;
+
+    // A large registry takes long to read, so its round runs beside the others.
+    private Task<Round> _schemaRound = Task.FromResult(Round.Due);
+    private Round _schemas = Round.Due;
+    private long _schemaRevision = -1;
     private IReadOnlyList<string> _groups = [];
     private long? _answeredAt;
     private HashSet<(string Reason, string? Topic)> _logged = [];
@@ -41,17 +51,25 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
 
     public async Task RunAsync()
     {
+        var follower = new SchemaFollower(cluster, name, id);
+        cluster.Backend.Broker.SchemaCopies.Set(id, follower);
         try
         {
             while (Mirror is { } mirror)
             {
-                await TickAsync(mirror);
+                await TickAsync(mirror, follower);
                 await Task.Delay(TimeSpan.FromMilliseconds(TickMs), Parts.Time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // The broker stops.
+        }
+        finally
+        {
+            cluster.Backend.Broker.SchemaCopies.Set(id, null);
+            await follower.DisposeAsync();
+            await ((Task)_schemaRound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -62,7 +80,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         cluster.Backend.Broker.MirrorChecks.Set(id, null);
     }
 
-    private async Task TickAsync(MirrorImage mirror)
+    private async Task TickAsync(MirrorImage mirror, SchemaFollower follower)
     {
         if (mirror.Settings.IsPaused || Parts.Metadata.LeaderId != Parts.NodeId)
         {
@@ -74,6 +92,13 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         {
             _source?.Dispose();
             (_source, _revision, _comparison, _offsets) = (null, mirror.Revision, Round.Due, Round.Due);
+        }
+
+        if (_schemaRound.IsCompleted)
+        {
+            _schemas = _schemaRevision == mirror.Revision ? await _schemaRound : Round.Due;
+            _schemaRevision = mirror.Revision;
+            _schemaRound = RunIfDueAsync(_schemas, findings => CopySchemasAsync(follower, findings));
         }
 
         _comparison = await RunIfDueAsync(_comparison, CompareAsync);
@@ -140,6 +165,22 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         return (int)Math.Clamp(pauseMs, changes.HasFailed ? FailureMs : 0, LongestComparisonMs);
     }
 
+    private async Task<int> CopySchemasAsync(SchemaFollower follower, Findings findings)
+    {
+        if (Mirror is { Settings.CopiesSchemas: false } mirror)
+        {
+            await new SchemaChanges(cluster, mirror, findings, stopping).ReserveIdsAsync(sourceNextId: 0);
+            return FailureMs;
+        }
+
+        var began = Parts.Time.GetTimestamp();
+        var (problems, notes) = await follower.CopyAsync(stopping);
+        findings.AddRange(problems, notes);
+        return problems.Any(Findings.MayPass)
+            ? FailureMs
+            : (int)Math.Min(Parts.Time.GetElapsedTime(began).TotalMilliseconds * RestOfRegistry, LongestSchemasMs);
+    }
+
     private async Task<int> CopyOffsetsAsync(Findings findings)
     {
         var image = Parts.Metadata.Image;
@@ -163,8 +204,16 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
 
     private void Publish()
     {
-        List<MirrorFinding> problems = [.. _comparison.Findings.Problems.Union(_offsets.Findings.Problems)];
-        List<MirrorFinding> notes = [.. _comparison.Findings.Notes, .. _offsets.Findings.Notes];
+        List<MirrorFinding> problems =
+        [
+            .. _comparison.Findings.Problems.Union(_offsets.Findings.Problems).Union(_schemas.Findings.Problems),
+        ];
+        List<MirrorFinding> notes =
+        [
+            .. _comparison.Findings.Notes,
+            .. _offsets.Findings.Notes,
+            .. _schemas.Findings.Notes,
+        ];
 
         // Coordinators load and leaders move all the time.
         var lasting = problems.FindAll(problem => problem.Reason != Findings.Busy);

@@ -1,3 +1,4 @@
+using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
@@ -17,7 +18,8 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
     private readonly Findings _findings = new();
     private bool _mayDescribeCluster = true;
 
-    public async Task<MirrorPlan> PlanAsync()
+    /// <param name="triesSchemas">Whether the source is asked for its schemas.</param>
+    public async Task<MirrorPlan> PlanAsync(bool triesSchemas)
     {
         var (image, aborted) = (call.Image, call.Aborted);
         var comparison = await Comparison.OfAsync(source, mirror, image, call.Parts, _findings, aborted);
@@ -42,6 +44,12 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
         CheckGroups(topics, groups);
         await CheckCapacityAsync(topics, bytes);
         NoteDifferences(topics, groups);
+        var schemas = triesSchemas ? await SchemaPlanner.PlanAsync(call, mirror, _findings) : null;
+        if (schemas is null && source.Topics.ContainsKey("_schemas"))
+        {
+            _findings.Note("schemas", "The source seems to have a schema registry. Name it with --schemas-from.");
+        }
+
         return new MirrorPlan(
             call.DryRun,
             mirror.Name,
@@ -53,7 +61,9 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             comparison.Quotas.Count,
             AccessRules.MissingUsers(users ?? [], comparison.AddedAcls, image),
             _findings.Problems,
-            _findings.Notes
+            _findings.Notes,
+            schemas,
+            ClusterStates.StayingBehind(mirror.Settings with { CopiesSchemas = schemas is not null })
         );
     }
 
@@ -162,21 +172,9 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
 
         OffsetCopy.Compare(groups, call.Parts, name => topics.Exists(topic => topic.Name == name), _findings);
 
-        if (source.Topics.ContainsKey("_schemas"))
-        {
-            _findings.Note(
-                "schemas",
-                "The source seems to have a schema registry. Copy it with flymq-cli schemas import."
-            );
-        }
-
         _findings.Note(
             "visibility",
             "The source hides the topics and groups that the mirror's user may not describe, so check these lists."
-        );
-        _findings.Note(
-            "producers",
-            "Transactional ids and producers' sequences are not copied. Stop the producers, and start them anew here."
         );
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
@@ -202,6 +203,7 @@ internal sealed class Promotion
         await (_call.DryRun || behind.Count > 0 ? Task.CompletedTask : offsets.WriteAsync(groups));
         await source.RefreshAsync(aborted);
         var pending = await PendingAsync(source, findings);
+        await SchemaFollower.CatchUpAsync(Cluster, _mirror, findings, _warnings, aborted);
         var starts = await source.OffsetsAsync(names, ListOffsetsTimestamp.Earliest, aborted);
         var after = new SourcePositions(await EndsAsync(), groups);
         var (own, pattern) = (names.ToHashSet(), TextPattern.ForTopics(_mirror.Settings.TopicPattern)!);

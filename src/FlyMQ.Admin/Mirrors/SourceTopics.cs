@@ -53,7 +53,11 @@ internal static class SourceTopics
             );
         }
 
-        foreach (var topics in wanted.OrderBy(topic => topic.Name, StringComparer.Ordinal).Chunk(TopicsOfRequest))
+        // A broker tells the values that it would use itself, and a topic behaves as its leaders say.
+        var chunks = wanted
+            .GroupBy(topic => topic.Partitions.MinBy(p => p.PartitionIndex)?.LeaderId ?? PartitionImage.NoLeader)
+            .SelectMany(led => led.Chunk(TopicsOfRequest), (led, topics) => (led.Key, topics));
+        foreach (var (leader, topics) in chunks)
         {
             var request = new DescribeConfigsRequest
             {
@@ -67,11 +71,19 @@ internal static class SourceTopics
                     }),
                 ],
             };
-            var results = (await source.AskAnyAsync(request, cancellation)).Results.ToLookup(r => r.ResourceName);
+            var answers = await source.AskEachAsync(
+                source.Brokers.Contains(leader) ? [leader] : [],
+                (_, connection) => connection.AskAsync(request, cancellation),
+                // Then another broker tells, or fails the same way.
+                failed: _ => { },
+                cancellation
+            );
+            var answer = answers.SingleOrDefault() ?? await source.AskAnyAsync(request, cancellation);
+            var results = answer.Results.ToLookup(r => r.ResourceName);
             described.AddRange(topics.Select(topic => TopicOf(topic, results[topic.Name!].FirstOrDefault())));
         }
 
-        return described;
+        return [.. described.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
     }
 
     /// <summary>

@@ -40,7 +40,9 @@ internal static class StatusRules
             settings.IsPaused,
             topics.Count,
             SumOf(topics.Select(topic => topic.LagRecords)),
-            MaxOf(topics.Select(topic => topic.LagSeconds))
+            MaxOf(topics.Select(topic => topic.LagSeconds)),
+            Schemas: settings.CopiesSchemas,
+            SchemasFrom: settings.RegistryUrl
         );
         return new MirrorStatus(
             info,
@@ -50,7 +52,8 @@ internal static class StatusRules
             state == "promoted" ? problems.FindAll(problem => problem.Reason == SourceWatch.Reason) : problems,
             [.. findings.Notes, .. ends.Check?.Notes ?? []],
             ends.Check?.AgeMs / 1000.0,
-            ends.Missing
+            ends.Missing,
+            StaysBehind: ClusterStates.StayingBehind(settings)
         );
     }
 

@@ -53,6 +53,9 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     public required CodecCache Codecs { get; init; }
 
+    /// <summary>Mirrors use it also on a node that serves no schemas.</summary>
+    public required Lazy<RegistryServices> Registry { get; init; }
+
     public AdminBackend Backend { get; }
 
     /// <summary>This node's samples.</summary>

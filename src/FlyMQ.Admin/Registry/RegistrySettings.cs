@@ -15,7 +15,7 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
         PolicyKey = "compatibilityPolicy",
         NormalizeKey = "normalize",
         ValidateKey = "validateNewSchemas",
-        ModeKey = "mode";
+        ModeKey = FollowedSubjects.ModeKey;
 
     public const string ReadWrite = "READWRITE",
         ReadOnly = "READONLY",
@@ -40,6 +40,11 @@ internal readonly record struct RegistrySettings(SchemaImage Image, string? Subj
     public bool ValidatesNewSchemas => this[ValidateKey] != "false";
 
     public string? this[string key] => Own.GetValueOrDefault(key) ?? Image.Settings.GetValueOrDefault(key);
+
+    /// <summary>Whether both judge a schema alike.</summary>
+    public bool HoldsLike(RegistrySettings other) =>
+        (Level.Name, IsLenient, Normalizes, ValidatesNewSchemas)
+        == (other.Level.Name, other.IsLenient, other.Normalizes, other.ValidatesNewSchemas);
 
     /// <summary>Refuses a request that asks for what this registry would not do. False and empty values ask for nothing.</summary>
     /// <exception cref="RegistryError">The body has such a field.</exception>

@@ -84,6 +84,11 @@ internal sealed class RegistryStore(RegistryParts parts)
             }
 
             RequireUpgraded();
+            if (FollowedSubjects.RefusalOf(parts.Metadata.Image, command) is { } refusal)
+            {
+                throw new RegistryError(RegistryError.NotPermitted, refusal);
+            }
+
             var result = isDryRun
                 ? CommandResult.Ok
                 : await _changes

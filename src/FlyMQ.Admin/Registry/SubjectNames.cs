@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Schemas;
-using FlyMQ.Security.Acls;
 
 namespace FlyMQ.Admin.Registry;
 
@@ -15,9 +14,7 @@ internal static class SubjectNames
     /// <summary>The name without the default context in front.</summary>
     /// <exception cref="RegistryError">No subject can have it.</exception>
     public static string Require(string written) =>
-        WithoutContext(written) is { Length: > 0 and <= MaxLength } name
-        && !name.Any(char.IsControl)
-        && !name.StartsWith(':')
+        WithoutContext(written) is var name && IsValid(name)
             ? name
             : throw new RegistryError(
                 RegistryError.InvalidSubject,
@@ -39,12 +36,10 @@ internal static class SubjectNames
             $"{SchemaException.Quote(written)} names a context. This registry has only the default context."
         );
 
-    /// <summary>Kafka's rules know no subjects. <c>T-key</c> and <c>T-value</c> are topic <c>T</c>, and others a name that no topic can have.</summary>
-    public static Resource ResourceOf(string subject) =>
-        subject.LastIndexOf('-') is var dash and > 0
-        && subject.AsSpan(dash) is "-key" or "-value"
-        && subject[..dash] is var topic
-        && topic.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
-            ? Resource.Topic(topic)
-            : Resource.Topic(AclIndex.SubjectPrefix + subject);
+    /// <summary>Whether a subject here can have exactly this name.</summary>
+    public static bool IsValid(string name) =>
+        name.Length is > 0 and <= MaxLength && !name.Any(char.IsControl) && !name.StartsWith(':');
+
+    /// <inheritdoc cref="SubjectRights.ResourceOf"/>
+    public static Resource ResourceOf(string subject) => SubjectRights.ResourceOf(subject);
 }

@@ -54,17 +54,7 @@ internal static class ConfigRoutes
     {
         var topic = await call.TopicAsync();
         RefuseKeysOfQueues(body.Configs.Where(config => config.Value is not null).Select(config => config.Key));
-        var change = await AlterAsync(
-            call,
-            ConfigResource.Topic(topic.Name),
-            body,
-            node: null,
-            $"The topic {topic.Name}"
-        );
-        var mirrored = topic.Mirror is { IsPromoting: false } mark
-            ? $" The mirror {mark.Mirror} replaces all but tiering's keys with its source's, so change them there."
-            : "";
-        return change with { Summary = change.Summary + mirrored };
+        return await AlterAsync(call, ConfigResource.Topic(topic.Name), body, node: null, $"The topic {topic.Name}");
     }
 
     internal static async Task<ChangeResult> ChangeGroupAsync(AdminCall call, ChangeConfigs body)

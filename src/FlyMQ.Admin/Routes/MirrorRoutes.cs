@@ -1,4 +1,5 @@
 using FlyMQ.Admin.Mirrors;
+using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Mirroring;
 using FlyMQ.Client.Admin;
@@ -68,15 +69,31 @@ internal static class MirrorRoutes
             body.Groups,
             body.Acls,
             body.Quotas,
-            body.ThrottleBytesPerSecond
+            body.ThrottleBytesPerSecond,
+            Schemas: body.Schemas,
+            SchemasFrom: body.SchemasFrom
         );
         var settings = Changed(call, new MirrorSettings("", [], ""), change);
+        var triesSchemas = body.Schemas != false && MetadataVersions.Of(image) >= MetadataVersions.MirroredSchemas;
         var plan = await AskSourceAsync(call, body.Source, name, clusterId: null, source =>
-            new MirrorPlanner(call, source, new(Guid.Empty, name, source.ClusterId!, settings)).PlanAsync()
+            new MirrorPlanner(call, source, new(Guid.Empty, name, source.ClusterId!, settings)).PlanAsync(triesSchemas)
         );
         if (!call.DryRun && plan.Problems.FirstOrDefault(p => p.Reason == Findings.TopicExists) is { } taken)
         {
             throw ApiException.Of(ErrorCode.TopicAlreadyExists, "", taken.Summary);
+        }
+
+        settings = settings with { CopiesSchemas = plan.Schemas is not null };
+        if (!call.DryRun)
+        {
+            SchemaPlanner.RequireFreeIds(plan.Problems);
+            // Before the first record. If it fails, the controller's round does it.
+            await new SchemaChanges(
+                call.Cluster,
+                new(Guid.Empty, name, plan.SourceClusterId, settings),
+                new Findings(),
+                call.Aborted
+            ).ReserveIdsAsync(sourceNextId: 0);
         }
 
         await MirrorAudit.ChangeAsync(
@@ -113,6 +130,13 @@ internal static class MirrorRoutes
         {
             await AskSourceAsync(call, source, mirror.Name, mirror.SourceClusterId, _ => Task.FromResult(true));
             changes.Add(SecurityOf(source));
+        }
+
+        if (body.Schemas == true || body.SchemasFrom is not null)
+        {
+            var findings = new Findings();
+            await SchemaPlanner.PlanAsync(call, mirror with { Settings = settings }, findings);
+            SchemaPlanner.RequireFreeIds(findings.Problems);
         }
 
         if (retried.Count > 0)
@@ -172,7 +196,9 @@ internal static class MirrorRoutes
         }
 
         var image = await call.CurrentImageAsync();
-        return await new Promotion(call, image, MirrorOf(call, image), body).RunAsync();
+        var mirror = MirrorOf(call, image);
+        var staysBehind = ClusterStates.StayingBehind(mirror.Settings);
+        return await new Promotion(call, image, mirror, body).RunAsync() with { StaysBehind = staysBehind };
     }
 
     private static MirrorImage MirrorOf(AdminCall call, ClusterImage image) =>
@@ -246,7 +272,7 @@ internal static class MirrorRoutes
             ApiException.ThrowIf(call.Parts.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, "");
         }
 
-        return settings with
+        return SchemaPlanner.Changed(call, settings, change.Schemas, change.SchemasFrom) with
         {
             Bootstrap = change.Source?.Bootstrap ?? settings.Bootstrap,
             SealedConnection = change.Source is { } source

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using FlyMQ.Admin.Registry;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
@@ -14,8 +13,6 @@ namespace FlyMQ.Admin.Routes;
 /// <summary>Checks, registers, imports and deletes schemas, by the rules of the registry's own port.</summary>
 internal static class SchemaChangeRoutes
 {
-    private const int MaxAttachedTokens = 10_000;
-
     private static readonly QueryParameter Normalize =
             new("normalize", "Ignores the order of keys and fields.", "boolean"),
         Permanent =
@@ -84,9 +81,7 @@ internal static class SchemaChangeRoutes
             throw ApiException.Bad("An import needs a version above 0, and an id that is not negative.");
         }
 
-        var fields = FieldsOf(new(body.Schema, body.Type, body.References, body.Metadata, body.RuleSet));
-        fields["guid"] = body.Guid;
-        var request = SchemaRequest.Read(fields) with { Id = body.Id, Version = body.Version };
+        var request = SchemaBodies.RequestOf(body);
         var caller = call.RegistryCaller with { IsImporting = true };
         return AnswerOf(
             call,
@@ -142,7 +137,7 @@ internal static class SchemaChangeRoutes
 
     private static async Task<SchemaRequest> RequestAsync(AdminCall call, RegistrySettings settings, NewSchema body)
     {
-        var (request, latest) = (SchemaRequest.Read(FieldsOf(body)), LatestOf(settings));
+        var (request, latest) = (SchemaBodies.RequestOf(body), LatestOf(settings));
         SchemaLimits.RequireBytes(body.Schema.Length);
         // It also refuses what is no schema of the format that is named.
         var detected = await call.Registry.Work.RunAsync(
@@ -157,31 +152,6 @@ internal static class SchemaChangeRoutes
                 ?? throw ApiException.Bad("This text can be Avro or JSON Schema. Name its type: AVRO or JSON.");
         return request with { Format = format, NamesFormat = true };
     }
-
-    /// <summary>The body as the registry's port gets it, so that one reader judges both.</summary>
-    private static JsonObject FieldsOf(NewSchema body) =>
-        new()
-        {
-            ["schemaType"] = body.Type,
-            ["schema"] = body.Schema,
-            ["references"] = new JsonArray([
-                .. (body.References ?? []).Select(reference =>
-                    reference is null
-                        ? null
-                        : new JsonObject
-                        {
-                            ["name"] = reference.Name,
-                            ["subject"] = reference.Subject,
-                            ["version"] = reference.Version ?? -1,
-                        }
-                ),
-            ]),
-            ["metadata"] = NodeOf(body.Metadata),
-            ["ruleSet"] = NodeOf(body.RuleSet),
-        };
-
-    private static JsonNode? NodeOf(string? json) =>
-        json is null ? null : JsonText.Parse(json, Budget.ToParse(MaxAttachedTokens));
 
     private static RegisteredSchema AnswerOf(AdminCall call, Registration registration)
     {

@@ -26,6 +26,7 @@ internal sealed class FetchLoop(MirrorFetcher fetcher, SourceLink link, Connecti
     private static readonly TimeSpan ThrottlePause = TimeSpan.FromMilliseconds(50);
 
     private readonly Signal _added = new(parts.Time);
+    private readonly SchemaGate _schemas = new(link.Name, parts);
     private BrokerConnection? _connection;
 
     /// <summary>Ends when the fetcher has had nothing to do for a while, or the link ends. Never throws.</summary>
@@ -169,6 +170,12 @@ internal sealed class FetchLoop(MirrorFetcher fetcher, SourceLink link, Connecti
             }
 
             answer = Decode(frame, version, fetcher.Count);
+            if (!_schemas.IsOpenFor(answer))
+            {
+                await _schemas.WaitAsync(answer, ending).ConfigureAwait(false);
+                await parts.FileReaders.EnterAsync();
+            }
+
             bytes = fetcher.Apply(answer, tookMs);
             link.Led.Throttle.Spend(bytes);
         }

@@ -16,7 +16,8 @@ internal sealed record MirrorParts(
     MemoryGuard Guard,
     WorkThreads FileReaders,
     TimeProvider Time,
-    MirrorEvents Events
+    MirrorEvents Events,
+    SchemaCopies Schemas
 )
 {
     /// <summary>The sources' answers that are being received or appended. A mirror gets no more than it leaves free.</summary>

@@ -23,9 +23,22 @@ internal sealed class SourceSeal(string? clusterSecret)
         HeadBytes = 1 + NonceBytes + TagBytes;
 
     /// <param name="imageSecret"><see cref="Metadata.ClusterImage.Secret"/>.</param>
-    public ImmutableArray<byte> Seal(MirrorSource source, ImmutableArray<byte> imageSecret)
+    public ImmutableArray<byte> Seal(MirrorSource source, ImmutableArray<byte> imageSecret) =>
+        Seal(JsonSerializer.SerializeToUtf8Bytes(source, AdminBodies.Default.MirrorSource), imageSecret);
+
+    public ImmutableArray<byte> Seal(MirrorRegistry registry, ImmutableArray<byte> imageSecret) =>
+        Seal(JsonSerializer.SerializeToUtf8Bytes(registry, AdminBodies.Default.MirrorRegistry), imageSecret);
+
+    /// <exception cref="RefusedException">The settings were sealed with other secrets.</exception>
+    public MirrorSource Open(ImmutableArray<byte> settings, ImmutableArray<byte> imageSecret) =>
+        JsonSerializer.Deserialize(Decrypt(settings, imageSecret), AdminBodies.Default.MirrorSource)!;
+
+    /// <inheritdoc cref="Open"/>
+    public MirrorRegistry OpenRegistry(ImmutableArray<byte> settings, ImmutableArray<byte> imageSecret) =>
+        JsonSerializer.Deserialize(Decrypt(settings, imageSecret), AdminBodies.Default.MirrorRegistry)!;
+
+    private ImmutableArray<byte> Seal(byte[] plain, ImmutableArray<byte> imageSecret)
     {
-        var plain = JsonSerializer.SerializeToUtf8Bytes(source, AdminBodies.Default.MirrorSource);
         var bytes = new byte[HeadBytes + plain.Length];
         bytes[0] = clusterSecret is null ? OfSingleNode : OfCluster;
         var nonce = bytes.AsSpan(1, NonceBytes);
@@ -35,8 +48,7 @@ internal sealed class SourceSeal(string? clusterSecret)
         return [.. bytes];
     }
 
-    /// <exception cref="RefusedException">The settings were sealed with other secrets.</exception>
-    public MirrorSource Open(ImmutableArray<byte> settings, ImmutableArray<byte> imageSecret)
+    private byte[] Decrypt(ImmutableArray<byte> settings, ImmutableArray<byte> imageSecret)
     {
         var bytes = settings.AsSpan();
         if (bytes.Length < HeadBytes)
@@ -54,7 +66,7 @@ internal sealed class SourceSeal(string? clusterSecret)
                 bytes.Slice(1 + NonceBytes, TagBytes),
                 plain
             );
-            return JsonSerializer.Deserialize(plain, AdminBodies.Default.MirrorSource)!;
+            return plain;
         }
         catch (AuthenticationTagMismatchException error)
         {

@@ -41,12 +41,14 @@ internal static class MirrorAnswers
                 ("Source's id", plan.SourceClusterId),
                 ("Size", plan.Bytes is null ? "unknown" : Cell.Bytes(plan.Bytes)),
                 ("Groups", NamesOf(plan.Groups)),
+                ("Schemas", plan.Schemas is { } schemas ? $"{schemas}" : "not copied"),
                 ("Access rules", plan.Acls),
                 ("Quotas", plan.Quotas),
                 ("Users to create", string.Join(", ", plan.Users))
             )
             .TableIfAny(grid);
         var topics = Words.Count(plan.Topics.Count, "topic");
+        Findings(report, "Stays behind", plan.StaysBehind ?? [], Tone.Plain);
         Findings(report, "Notes", plan.Notes, Tone.Plain);
         Findings(report, "In the way", plan.Problems, Tone.Bad)
             .Line()
@@ -55,6 +57,8 @@ internal static class MirrorAnswers
                 {
                     { DryRun: true } when plan.Problems.Any(problem => problem.Reason == "topic_exists") =>
                         $"Would not create the mirror {plan.Name}, because a topic exists here.",
+                    { DryRun: true } when plan.Problems.Any(problem => problem.Reason == "schema_id_taken") =>
+                        $"Would not create the mirror {plan.Name}, because a schema's id is taken here.",
                     { DryRun: true } => $"Would create the mirror {plan.Name} with {topics}.",
                     _ => $"Created the mirror {plan.Name} with {topics}. "
                         + (plan.Problems is [] ? "" : "It goes on by itself once nothing is in the way. ")
@@ -69,7 +73,14 @@ internal static class MirrorAnswers
         var mirror = status.Mirror;
         var grid = withPartitions ? PartitionGrid(status) : TopicGrid(status);
         var noCheck = mirror.State is "paused" or "promoted" ? "" : "not yet";
-        string?[] alsoCopied = [mirror.Acls ? "access rules" : null, mirror.Quotas ? "quotas" : null];
+        string?[] alsoCopied =
+        [
+            !mirror.Schemas ? null
+            : mirror.SchemasFrom is { } url ? $"schemas of {url}"
+            : "schemas",
+            mirror.Acls ? "access rules" : null,
+            mirror.Quotas ? "quotas" : null,
+        ];
         var report = new Report()
             .Facts(
                 ("Mirror", mirror.Name),
@@ -88,6 +99,7 @@ internal static class MirrorAnswers
                 ("Last check", status.CheckedSecondsAgo is { } age ? $"{Cell.Seconds(age).Text} ago" : noCheck)
             )
             .TableIfAny(grid);
+        Findings(report, "Stays behind", status.StaysBehind ?? [], Tone.Plain);
         Findings(report, "Notes", status.Notes, Tone.Plain);
         return new Answer(Json.Of(status), grid, Findings(report, "In the way", status.Problems, Tone.Bad));
     }
@@ -105,6 +117,7 @@ internal static class MirrorAnswers
                 _ => $"The time is up before the promotion of {topics}",
             }
         );
+        Findings(report, "Stays behind", promotion.StaysBehind ?? [], Tone.Plain);
         Findings(report, "Waiting for", promotion.WaitingFor, Tone.Warning);
         return new Answer(
             Json.Of(promotion),

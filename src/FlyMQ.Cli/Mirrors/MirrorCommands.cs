@@ -58,8 +58,8 @@ internal static class MirrorCommands
         var name = new Argument<string>("mirror") { Description = "A name for the mirror." };
         return new(
             "create",
-            "Begins to copy topics, their configurations and groups' offsets. --dry-run is the check before a move.",
-            [name, From, Properties, Topics, Groups, Acls, Quotas, Throttle, Inputs.DryRun],
+            "Begins to copy topics, their configurations, schemas and groups' offsets. --dry-run is the check before a move.",
+            [name, From, Properties, Topics, Groups, Acls, Quotas, .. SchemaOptions.All, Throttle, Inputs.DryRun],
             async run =>
             {
                 var body = new CreateMirror(
@@ -69,7 +69,9 @@ internal static class MirrorCommands
                     run.Get(Groups) ?? All,
                     run.Get(Acls),
                     run.Get(Quotas),
-                    Rates.Of(run, Throttle) ?? 0
+                    Rates.Of(run, Throttle) ?? 0,
+                    Schemas: Either(run, SchemaOptions.On, SchemaOptions.Off),
+                    SchemasFrom: await SchemaOptions.RegistryAsync(run)
                 );
                 var path = new ApiPath("mirrors").With("dry_run", run.Get(Inputs.DryRun));
                 var plan = await run.Api.SendAsync<MirrorPlan>(HttpMethod.Post, path, Json.Of(body));
@@ -124,7 +126,20 @@ internal static class MirrorCommands
         return new(
             "update",
             "Changes a mirror's throttle, patterns, addresses or credentials. What is not named stays.",
-            [Name, From, Properties, Topics, Groups, Acls, noAcls, Quotas, noQuotas, Throttle, Inputs.DryRun],
+            [
+                Name,
+                From,
+                Properties,
+                Topics,
+                Groups,
+                Acls,
+                noAcls,
+                Quotas,
+                noQuotas,
+                .. SchemaOptions.All,
+                Throttle,
+                Inputs.DryRun,
+            ],
             async run =>
             {
                 var change = new ChangeMirror(
@@ -132,7 +147,9 @@ internal static class MirrorCommands
                     Groups: run.Get(Groups),
                     Acls: Either(run, Acls, noAcls),
                     Quotas: Either(run, Quotas, noQuotas),
-                    ThrottleBytesPerSecond: run.Get(Throttle) is null ? null : Rates.Of(run, Throttle) ?? 0
+                    ThrottleBytesPerSecond: run.Get(Throttle) is null ? null : Rates.Of(run, Throttle) ?? 0,
+                    Schemas: Either(run, SchemaOptions.On, SchemaOptions.Off),
+                    SchemasFrom: await SchemaOptions.RegistryAsync(run)
                 );
                 if (run.Get(From) is not null || run.Get(Properties) is not null)
                 {

@@ -5,6 +5,7 @@ using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
 using FlyMQ.Cli.Terminals;
 using FlyMQ.Client.Admin;
+using FlyMQ.Client.Registries;
 using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Schemas;
@@ -38,11 +39,11 @@ internal static class ImportCommand
             : throw new IOException("--from is no address. Write it like http://registry:8081.");
         // Nobody should wait for a long download, only to learn that the broker is down or too old.
         await run.Api.GetAsync<Page<SubjectInfo>>(new ApiPath("subjects").With("limit", 1));
-        using var source = new SourceRegistry(url, await LoginAsync(run, url), run.Cancellation);
+        using var source = new SourceRegistry(url, await LoginAsync(run, url), From.Name, FromUser.Name);
         var copy = new RegistryCopy(run.Api, run.Get(Inputs.DryRun));
         using (var progress = new ProgressLine(run.Terminal, ProgressLine.UsualDelay))
         {
-            var (versions, settings) = await ReadAsync(source, progress);
+            var (versions, settings) = await ReadAsync(source, progress, run.Cancellation);
             await WriteAsync(copy, versions, settings, progress);
         }
 
@@ -50,14 +51,14 @@ internal static class ImportCommand
         run.ExitCode = copy.Refusals.Count == 0 ? Exits.Ok : Exits.Bad;
     }
 
-    private static async Task<string?> LoginAsync(Invocation run, Uri url)
-    {
-        if (run.Get(FromUser) is not { } user)
-        {
-            return url.UserInfo.Length > 0 ? Uri.UnescapeDataString(url.UserInfo) : null;
-        }
+    private static async Task<string?> LoginAsync(Invocation run, Uri url) =>
+        run.Get(FromUser) is { } user ? $"{user}:{await PasswordAsync(run, user, url)}"
+        : url.UserInfo.Length > 0 ? Uri.UnescapeDataString(url.UserInfo)
+        : null;
 
-        var password = run.Terminal.IsInputTerminal
+    /// <summary>Asks for the password of a registry's user, or reads a line of standard input.</summary>
+    public static async Task<string> PasswordAsync(Invocation run, string user, Uri url) =>
+        run.Terminal.IsInputTerminal
             ? await run.Terminal.ReadSecretAsync($"Password of {user} at {url.Authority}:", run.Cancellation)
             : WrittenText.WithoutLineEnd(
                 WrittenText.Read(
@@ -65,27 +66,26 @@ internal static class ImportCommand
                     "The password"
                 )
             );
-        return $"{user}:{password}";
-    }
 
     private static async Task<(List<SourceVersion> Versions, List<SourceSettings> Settings)> ReadAsync(
         SourceRegistry source,
-        ProgressLine progress
+        ProgressLine progress,
+        CancellationToken cancellation
     )
     {
         var (subjects, versions, settings) = (
-            await source.SubjectsAsync(),
+            await source.SubjectsAsync(cancellation),
             new List<SourceVersion>(),
             new List<SourceSettings?>()
         );
         foreach (var (index, subject) in subjects.Index())
         {
             progress.Report($"Reading subject {index + 1} of {subjects.Count}");
-            versions.AddRange(await source.VersionsAsync(subject));
-            settings.Add(await source.SettingsAsync(subject));
+            versions.AddRange(await source.VersionsAsync(subject, cancellation));
+            settings.Add(await source.SettingsAsync(subject, cancellation));
         }
 
-        settings.Add(await source.SettingsAsync(subject: null));
+        settings.Add(await source.SettingsAsync(subject: null, cancellation));
         return (versions, [.. settings.OfType<SourceSettings>()]);
     }
 

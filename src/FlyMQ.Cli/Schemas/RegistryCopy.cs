@@ -2,6 +2,7 @@ using System.Text.Json;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Client.Admin;
+using FlyMQ.Client.Registries;
 
 namespace FlyMQ.Cli.Schemas;
 

@@ -33,11 +33,28 @@ internal sealed record MirrorSasl(string Mechanism, string User, string Password
     public override string ToString() => $"{Mechanism} as {User}";
 }
 
+/// <summary>A schema registry with Confluent's REST API.</summary>
+/// <param name="User">A user or an API key. Null for none.</param>
+/// <param name="TrustedCertificates">PEM. Null to trust the roots of each node's machine.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record MirrorRegistry(
+    string Url,
+    string? User = null,
+    string? Password = null,
+    string? TrustedCertificates = null
+)
+{
+    /// <summary>Leaves the password out, which the address may hold too.</summary>
+    public override string ToString() => "A registry";
+}
+
 /// <param name="Topics">A regular expression that a topic's whole name must match. Internal topics never do.</param>
 /// <param name="Groups">The same for the groups whose offsets follow. Empty for none.</param>
 /// <param name="Acls">Whether the source's access rules are copied.</param>
 /// <param name="Quotas">Whether the source's quotas are copied.</param>
 /// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
+/// <param name="Schemas">Whether schemas are copied. Null: if the source is a FlyMQ that tells them, or a registry is named.</param>
+/// <param name="SchemasFrom">The source's registry, if its brokers do not tell the schemas.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CreateMirror(
     string Name,
@@ -46,7 +63,9 @@ internal sealed record CreateMirror(
     string Groups = ".*",
     bool Acls = false,
     bool Quotas = false,
-    long ThrottleBytesPerSecond = 0
+    long ThrottleBytesPerSecond = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Schemas = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null
 );
 
 /// <summary>Changes a mirror. What is null stays as it is.</summary>
@@ -54,6 +73,8 @@ internal sealed record CreateMirror(
 /// <param name="Topics">Topics that are mirrored already go on, even if they do not match any more.</param>
 /// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
 /// <param name="Retry">Topics whose stopped partitions try again. One that was deleted here is copied anew.</param>
+/// <param name="Schemas">True takes them from the source's brokers, unless a registry is named. False forgets that registry.</param>
+/// <param name="SchemasFrom">Replaces the registry's address and credentials together.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeMirror(
     MirrorSource? Source = null,
@@ -63,7 +84,9 @@ internal sealed record ChangeMirror(
     bool? Quotas = null,
     long? ThrottleBytesPerSecond = null,
     bool? Paused = null,
-    IReadOnlyList<string>? Retry = null
+    IReadOnlyList<string>? Retry = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Schemas = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null
 );
 
 /// <summary>What a new mirror copies.</summary>
@@ -74,6 +97,8 @@ internal sealed record ChangeMirror(
 /// <param name="Users">The source's users that this cluster lacks. Their passwords cannot be copied.</param>
 /// <param name="Problems">What is in the way, such as a missing right. Only a dry run answers with a topic that exists.</param>
 /// <param name="Notes">What is left out, and what FlyMQ does differently.</param>
+/// <param name="Schemas">The number of the source's schemas. Null if they do not follow.</param>
+/// <param name="StaysBehind">The kinds of state that a cluster has, and that do not follow.</param>
 internal sealed record MirrorPlan(
     bool DryRun,
     string Name,
@@ -85,7 +110,9 @@ internal sealed record MirrorPlan(
     int Quotas,
     IReadOnlyList<string> Users,
     IReadOnlyList<MirrorFinding> Problems,
-    IReadOnlyList<MirrorFinding> Notes
+    IReadOnlyList<MirrorFinding> Notes,
+    int? Schemas = null,
+    IReadOnlyList<MirrorFinding>? StaysBehind = null
 );
 
 /// <param name="Records">The offsets between the starts and the ends. A compacted topic has fewer records.</param>
@@ -111,6 +138,7 @@ internal sealed record MirrorFinding(string Reason, string Summary, string? Topi
 /// <param name="MirroredTopics">Those that are not promoted yet.</param>
 /// <param name="LagRecords">Of all partitions. Null if that of one is not known, like <paramref name="LagSeconds"/>.</param>
 /// <param name="LagSeconds">Of the partition that is furthest behind.</param>
+/// <param name="SchemasFrom">The registry that the schemas come from. Null if the source's brokers tell them.</param>
 internal sealed record MirrorInfo(
     string Name,
     string State,
@@ -125,7 +153,9 @@ internal sealed record MirrorInfo(
     bool Paused,
     int MirroredTopics,
     long? LagRecords,
-    double? LagSeconds
+    double? LagSeconds,
+    bool Schemas = false,
+    string? SchemasFrom = null
 );
 
 /// <param name="Finished">The topics that were promoted or deleted here. This mirror does not copy them again.</param>
@@ -133,6 +163,7 @@ internal sealed record MirrorInfo(
 /// <param name="Problems">What is in the way.</param>
 /// <param name="Notes">What is left out on purpose, such as a key that FlyMQ lacks.</param>
 /// <param name="CheckedSecondsAgo">When the groups' offsets were last copied. Null if this controller has not done that yet.</param>
+/// <param name="StaysBehind">The kinds of state that a cluster has, and that do not follow.</param>
 internal sealed record MirrorStatus(
     MirrorInfo Mirror,
     IReadOnlyList<MirroredTopicInfo> Topics,
@@ -141,7 +172,8 @@ internal sealed record MirrorStatus(
     IReadOnlyList<MirrorFinding> Problems,
     IReadOnlyList<MirrorFinding> Notes,
     double? CheckedSecondsAgo,
-    IReadOnlyList<int> MissingNodes
+    IReadOnlyList<int> MissingNodes,
+    IReadOnlyList<MirrorFinding>? StaysBehind = null
 );
 
 /// <param name="State"><c>copying</c>, <c>paused</c>, <c>promoting</c>, or <c>stopped</c> if one of its partitions is.</param>
@@ -184,10 +216,12 @@ internal sealed record PromoteMirror(
 /// <param name="Topics">Those that the request is about.</param>
 /// <param name="WaitingFor">What passes by itself, or once the source's clients have stopped. Empty if it is done.</param>
 /// <param name="Warnings">What may be missing here. Only the answer to the request that begins the promotion has them.</param>
+/// <param name="StaysBehind">The kinds of state that a cluster has, and that do not follow.</param>
 internal sealed record MirrorPromotion(
     bool DryRun,
     bool Done,
     IReadOnlyList<string> Topics,
     IReadOnlyList<MirrorFinding> WaitingFor,
-    IReadOnlyList<MirrorFinding> Warnings
+    IReadOnlyList<MirrorFinding> Warnings,
+    IReadOnlyList<MirrorFinding>? StaysBehind = null
 );

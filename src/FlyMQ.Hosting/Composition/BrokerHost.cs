@@ -326,7 +326,7 @@ internal sealed class BrokerHost : IRunningBroker
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         var registryParts = RegistryPartsOf(options, handles, time);
         var registry = new Lazy<RegistryServices>(() => new(registryParts));
-        _admin = AdminOf(options, watch, options.Schemas.Enabled ? registry : null, codecs, time, loggers);
+        _admin = AdminOf(options, watch, registry, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
         await _broker.StartAsync(cancellation);
         _mirrors = _adminCluster is null ? null : new MirrorController(_adminCluster);
@@ -364,7 +364,7 @@ internal sealed class BrokerHost : IRunningBroker
         }
     }
 
-    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices>? registry, CodecCache codecs, TimeProvider time, ILoggerFactory loggers)
+    private AdminListener? AdminOf(BrokerOptions options, BrokerWatch watch, Lazy<RegistryServices> registry, CodecCache codecs, TimeProvider time, ILoggerFactory loggers)
     {
         var (folder, readers) = (options.Audit.Enabled ? options.Audit.Folder : null, new TrailReaders(_audit));
         var events = new AdminEvents(loggers.CreateLogger("FlyMQ.Admin"));
@@ -377,8 +377,8 @@ internal sealed class BrokerHost : IRunningBroker
         ];
         // A node of a cluster answers the admin APIs of the others, even without one of its own. Mirrors go on without one, too.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
-        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs } : null;
-        var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, registry, loggers));
+        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs, Registry = registry } : null;
+        var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, options.Schemas.Enabled ? registry : null, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
         AdminAddress.Announce(_files, options, listener?.Bound, isPartOfTrail: cluster is not null, events);

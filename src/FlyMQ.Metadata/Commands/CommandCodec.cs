@@ -90,6 +90,8 @@ public static class CommandCodec
             (CommandType.AlterClientQuotas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AlterClientQuotas.Read(head.Id, ref r)),
             (CommandType.RegisterSchema, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RegisterSchema.Read(head.Id, ref r)),
             (CommandType.DeleteSchemas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => DeleteSchemas.Read(head.Id, ref r)),
+            (CommandType.CopyMirroredSchemas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredSchemas.Read(head.Id, ref r)),
+            (CommandType.ReserveSchemaIds, 1, _, _, _) => reader.Struct((ref MetadataReader r) => new ReserveSchemaIds(head.Id, r.Int())),
             (CommandType.SetSchemaSettings, 1, _, _, _) => reader.Struct((ref MetadataReader r) => SetSchemaSettings.Read(head.Id, ref r)),
             (CommandType.CreateMirror, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CreateMirror.Read(head.Id, ref r)),
             (CommandType.UpdateMirror, 1, _, _, _) => reader.Struct((ref MetadataReader r) => UpdateMirror.Read(head.Id, ref r)),

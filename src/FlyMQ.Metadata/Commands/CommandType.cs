@@ -56,5 +56,7 @@ internal enum CommandType
     NoteInheritedConfigs = 86,
     ChangeRetentionHolds = 87,
     CloseTopics = 88,
+    CopyMirroredSchemas = 91,
+    ReserveSchemaIds = 92,
     SaveMirroredTopics = 100,
 }

@@ -16,6 +16,12 @@ internal static class MirrorCodec
         writer.Bool(settings.CopiesQuotas);
         writer.Bool(settings.IsPaused);
         writer.Int(settings.ThrottleBytesPerSecond);
+        if (settings.CopiesSchemas)
+        {
+            writer.Bool(settings.CopiesSchemas);
+            writer.Text(settings.RegistryUrl);
+            writer.Bytes(settings.SealedRegistry.AsSpan());
+        }
     }
 
     public static MirrorSettings ReadSettings(ref MetadataReader reader) =>
@@ -26,6 +32,9 @@ internal static class MirrorCodec
             CopiesQuotas = reader.Bool(),
             IsPaused = reader.Bool(),
             ThrottleBytesPerSecond = reader.Int(),
+            CopiesSchemas = reader.Bool(),
+            RegistryUrl = reader.TextOrNull(),
+            SealedRegistry = reader.Bytes(),
         };
 
     public static void Write(MetadataWriter writer, MirrorImage mirror)
@@ -42,14 +51,19 @@ internal static class MirrorCodec
             w.Text(ended.Key);
             w.Int((int)ended.Value);
         });
-        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty)
+        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty)
         {
             writer.List(mirror.Acls, Structures.Acl);
         }
 
-        if (!mirror.Promoted.IsEmpty)
+        if (!mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty)
         {
             writer.List(mirror.Promoted, PromotedTopic.Write);
+        }
+
+        if (!mirror.Subjects.IsEmpty)
+        {
+            writer.List(mirror.Subjects, static (w, name) => w.Text(name));
         }
     }
 
@@ -64,6 +78,9 @@ internal static class MirrorCodec
                 .ToImmutableSortedDictionary(StringComparer.Ordinal),
             Acls = [.. reader.List(Structures.ReadAcl)],
             Promoted = reader.List(PromotedTopic.Read).ToImmutableSortedDictionary(StringComparer.Ordinal),
+            Subjects = reader
+                .List(static (ref MetadataReader r) => r.Text())
+                .ToImmutableSortedSet(StringComparer.Ordinal),
         };
 
     public static void Write(MetadataWriter writer, MirroredTopic topic)

@@ -98,7 +98,8 @@ internal sealed record UpdateMirror(Guid Id, Guid MirrorId, long Revision, Mirro
                 : Limits.RefusalOfMirror(edit.Image, Settings.Bytes - mirror.Settings.Bytes);
         if (refusal is null)
         {
-            edit.Put(mirror with { Settings = Settings, Revision = Revision + 1 });
+            var subjects = Settings.CopiesSchemas ? mirror.Subjects : mirror.Subjects.Clear();
+            edit.Put(mirror with { Settings = Settings, Revision = Revision + 1, Subjects = subjects });
         }
 
         return refusal ?? CommandResult.Ok;

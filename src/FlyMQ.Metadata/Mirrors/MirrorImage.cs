@@ -10,6 +10,7 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     // Every release has to count alike.
     private const int Overhead = 1000;
     private const int BytesOfEndedTopic = 150;
+    private const int BytesOfSubject = 70;
 
     /// <summary>Rises with each update of the settings.</summary>
     public long Revision { get; init; }
@@ -31,9 +32,17 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     public ImmutableSortedDictionary<string, PromotedTopic> Promoted { get; init; } =
         ImmutableSortedDictionary.Create<string, PromotedTopic>(StringComparer.Ordinal);
 
+    /// <summary>The subjects of the schema registry that follow its source. See <see cref="Schemas.FollowedSubjects"/>.</summary>
+    public ImmutableSortedSet<string> Subjects { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
     public long Bytes =>
-        Overhead + Settings.Bytes + ((long)Ended.Count * BytesOfEndedTopic) + Promoted.Values.Sum(topic => topic.Bytes);
+        Overhead
+        + Settings.Bytes
+        + Subjects.Sum(name => BytesOfSubject + (sizeof(char) * (long)name.Length))
+        + ((long)Ended.Count * BytesOfEndedTopic)
+        + Promoted.Values.Sum(topic => topic.Bytes);
 
     public MirrorImage Without(TopicImage topic, MirrorEnd end) =>
         this with
@@ -54,6 +63,14 @@ internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> Sea
 
     public bool CopiesQuotas { get; init; }
 
+    public bool CopiesSchemas { get; init; }
+
+    /// <summary>The registry that the schemas come from, without a password. Null if the source's brokers tell them.</summary>
+    public string? RegistryUrl { get; init; }
+
+    /// <summary>That registry's address and credentials, encrypted.</summary>
+    public ImmutableArray<byte> SealedRegistry { get; init; } = [];
+
     public bool IsPaused { get; init; }
 
     /// <summary>For the whole cluster; 0 for no limit.</summary>
@@ -61,7 +78,11 @@ internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> Sea
 
     public long Bytes =>
         SealedConnection.Length
-        + (sizeof(char) * ((long)Bootstrap.Length + TopicPattern.Length + (GroupPattern?.Length ?? 0)));
+        + SealedRegistry.Length
+        + (
+            sizeof(char)
+            * ((long)Bootstrap.Length + TopicPattern.Length + (GroupPattern?.Length ?? 0) + (RegistryUrl?.Length ?? 0))
+        );
 }
 
 /// <summary>How a topic has left its mirror. The numbers are stored.</summary>

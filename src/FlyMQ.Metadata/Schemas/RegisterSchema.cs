@@ -32,7 +32,7 @@ internal sealed record RegisterSchema(Guid Id, SchemaBasis Basis, int Number, St
             ?? image
                 .IdsOfFingerprint(Schema.Fingerprint)
                 .Select(known => (long)known)
-                .DefaultIfEmpty(image.NextId)
+                .DefaultIfEmpty(image.FreeId())
                 .First();
         if (id > int.MaxValue)
         {

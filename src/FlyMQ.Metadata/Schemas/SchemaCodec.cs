@@ -21,12 +21,7 @@ internal static class SchemaCodec
             w.Text(subject.Key);
             w.Int(subject.Value.Revision);
             w.Map(subject.Value.Settings);
-            w.List(subject.Value.Versions, static (w, version) =>
-            {
-                w.Int(version.Key);
-                w.Int(version.Value.Id);
-                w.Bool(version.Value.IsDeleted);
-            });
+            w.List([.. subject.Value.Versions.Values], Write);
         });
         if (!image.Retired.Fingerprints.IsEmpty)
         {
@@ -42,10 +37,7 @@ internal static class SchemaCodec
     public static SchemaImage ReadImage(ref MetadataReader reader)
     {
         var (nextId, settingsRevision) = (reader.Int(), reader.Int());
-        var image = SchemaImage.Empty.WithSettings(subject: null, reader.Map(), settingsRevision) with
-        {
-            NextId = nextId,
-        };
+        var image = SchemaImage.Empty.WithSettings(subject: null, reader.Map(), settingsRevision);
         foreach (var (id, schema) in reader.List(static (ref MetadataReader r) => (r.Int32(), r.Struct(ReadSchema))))
         {
             image = image.With(id, schema);
@@ -53,12 +45,7 @@ internal static class SchemaCodec
 
         var subjects = reader.List(
             static (ref MetadataReader r) =>
-                (
-                    Name: r.Text(),
-                    Revision: r.Int(),
-                    Settings: r.Map(),
-                    Versions: r.List(static (ref MetadataReader r) => new SchemaVersion(r.Int32(), r.Int32(), r.Bool()))
-                )
+                (Name: r.Text(), Revision: r.Int(), Settings: r.Map(), Versions: r.List(ReadVersion))
         );
         foreach (var (name, revision, settings, versions) in subjects)
         {
@@ -69,8 +56,18 @@ internal static class SchemaCodec
 
         var floor = reader.Int32();
         var retired = reader.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Int32(), r.Uuid()));
-        return image with { Retired = new(retired.ToImmutableSortedDictionary(), floor) };
+        return image with { NextId = nextId, Retired = new(retired.ToImmutableSortedDictionary(), floor) };
     }
+
+    public static void Write(MetadataWriter writer, SchemaVersion version)
+    {
+        writer.Int(version.Number);
+        writer.Int(version.Id);
+        writer.Bool(version.IsDeleted);
+    }
+
+    public static SchemaVersion ReadVersion(ref MetadataReader reader) =>
+        new(reader.Int32(), reader.Int32(), reader.Bool());
 
     public static void Write(MetadataWriter writer, StoredSchema schema)
     {

@@ -24,7 +24,10 @@ internal abstract record SchemaCommand(Guid Id, SchemaBasis Basis) : MetadataCom
     internal sealed override CommandResult Apply(ImageEdit edit)
     {
         var before = edit.Image.Schemas;
-        if (Basis != SchemaBasis.Of(before, Basis.Subject, Basis.MaxBytes))
+        if (
+            Basis != SchemaBasis.Of(before, Basis.Subject, Basis.MaxBytes)
+            || FollowedSubjects.RefusalOf(edit.Image, this) is not null
+        )
         {
             return JudgeAgain;
         }

@@ -19,7 +19,7 @@ internal sealed record SchemaImage
 
     public static readonly SchemaImage Empty = new();
 
-    /// <summary>The first id that was never given. It never falls, and is past <see cref="int.MaxValue"/> when all are given.</summary>
+    /// <summary>The id after the last that was given here, and past <see cref="int.MaxValue"/> when all are. A mirror may bring higher ones.</summary>
     public long NextId { get; init; } = 1;
 
     /// <summary>They have a bound of their own, and do not count in <see cref="Bytes"/>. Otherwise a registry could fill up for good.</summary>
@@ -52,6 +52,18 @@ internal sealed record SchemaImage
     /// <summary>The more of a text's bytes in memory and in a snapshot.</summary>
     public static long BytesOf(string? text) =>
         text is null ? 0 : Math.Max(sizeof(char) * text.Length, System.Text.Encoding.UTF8.GetByteCount(text));
+
+    /// <summary>The id that a new schema gets.</summary>
+    public long FreeId()
+    {
+        var id = Math.Max(NextId, Retired.Floor);
+        while (id <= int.MaxValue && (Schemas.ContainsKey((int)id) || Retired.Fingerprints.ContainsKey((int)id)))
+        {
+            id++;
+        }
+
+        return id;
+    }
 
     /// <summary><see cref="SubjectImage.Empty"/> for one that is not kept.</summary>
     public SubjectImage SubjectOf(string name) => Subjects.GetValueOrDefault(name, SubjectImage.Empty);

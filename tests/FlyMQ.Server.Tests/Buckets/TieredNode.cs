@@ -139,9 +139,11 @@ internal sealed class TieredNode : IAsyncDisposable
     {
         await UntilAsync(() => Image.Topics[topic].Pointers[0].End.Value == end, "the uploads");
         var version = Image.Version;
+        // A mirrored topic takes only changes of tiering.
+        var key = Image.Topics[topic].Mirror is null ? "segment.ms" : "local.retention.bytes";
         await Api.ChangeAsync(
             $"PATCH topics/{topic}/configs",
-            $$$"""{"configs":{"segment.ms":"{{{1_000_000 + version}}}"}}"""
+            $$$"""{"configs":{"{{{key}}}":"{{{1_000_000 + version}}}"}}"""
         );
         await UntilAsync(() => Image.Tiers!.Catalog?.Version > version, "a catalog");
     }

@@ -16,6 +16,10 @@ public sealed partial class MetadataRequest
     [Since(8)]
     public bool IncludeTopicAuthorizedOperations { get; set; }
 
+    /// <summary>FlyMQ's own: a mirror's question to the schema registry. Kafka skips it.</summary>
+    [Since(9), Tag(10_000), Ignorable]
+    public byte[] SchemaQuestion { get; set; } = [];
+
     public sealed partial class MetadataRequestTopic
     {
         [Since(10), Ignorable]
@@ -47,6 +51,10 @@ public sealed partial class MetadataResponse
 
     [Since(8), Until(10)]
     public int ClusterAuthorizedOperations { get; set; } = int.MinValue;
+
+    /// <summary>FlyMQ's own: the answer to <see cref="MetadataRequest.SchemaQuestion"/>.</summary>
+    [Since(9), Tag(10_000)]
+    public byte[] SchemaAnswer { get; set; } = [];
 
     public sealed partial class MetadataResponseBroker
     {

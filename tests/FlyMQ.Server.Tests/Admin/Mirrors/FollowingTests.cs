@@ -54,6 +54,7 @@ public sealed class FollowingTests
                 """ "retention.ms": "1" """,
                 """ "retention.ms": null """,
                 """ "cleanup.policy": "compact" """,
+                """ "max.message.bytes": "100" """,
             }
         )
         {

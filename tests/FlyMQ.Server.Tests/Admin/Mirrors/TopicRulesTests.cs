@@ -16,7 +16,25 @@ public sealed class TopicRulesTests
     [InlineData("retention.ms", "2592000000", false, "retention.ms=2592000000", null)]
     [InlineData("retention.ms", "604800000", false, "", null)]
     [InlineData("cleanup.policy", "compact", false, "cleanup.policy=compact", null)]
-    [InlineData("segment.bytes", "2000000", false, "", null)]
+    [InlineData("segment.bytes", "2000000", false, "segment.bytes=2000000", null)]
+    [InlineData("compression.type", "zstd", false, "compression.type=zstd", null)]
+    [InlineData("unclean.leader.election.enable", "true", false, "unclean.leader.election.enable=true", null)]
+    [InlineData("flush.ms", "5", false, "", null)]
+    [InlineData("min.insync.replicas", "2", false, "", "replication factor is 1")]
+    [InlineData(
+        "message.timestamp.difference.max.ms",
+        "9223372036854775807",
+        false,
+        "message.timestamp.after.max.ms=9223372036854775807",
+        null
+    )]
+    [InlineData(
+        "message.timestamp.difference.max.ms",
+        "5",
+        true,
+        "message.timestamp.after.max.ms=5 message.timestamp.before.max.ms=5",
+        null
+    )]
     [InlineData("min.insync.replicas", "1", true, "min.insync.replicas=1", null)]
     [InlineData("min.insync.replicas", "2", true, "", "replication factor is 1")]
     [InlineData("segment.bytes", "100", true, "", "Invalid value 100")]
@@ -55,7 +73,7 @@ public sealed class TopicRulesTests
             1,
             ("segment.ms", "7"),
             ("retention.ms", "9"),
-            ("min.insync.replicas", "1"),
+            ("confluent.value.schema.validation", "true"),
             ("local.retention.ms", "3")
         );
 
@@ -72,10 +90,23 @@ public sealed class TopicRulesTests
         Assert.Equal(
             [
                 new("retention.ms", ConfigOperation.Set, "8"),
+                new("confluent.value.schema.validation", ConfigOperation.Delete, null),
                 new ConfigEntryChange("segment.ms", ConfigOperation.Delete, null),
             ],
             Assert.Single(changes.Configured).Entries.ToList()
         );
+    }
+
+    [Fact]
+    public void A_default_of_the_source_is_set_on_the_topic_where_one_broker_here_has_another()
+    {
+        var ofBroker = new ConfigEntryChange("log.roll.ms", ConfigOperation.Set, "5");
+        _here.Apply(new RegisterBroker(Guid.NewGuid(), 2, Guid.NewGuid(), [], null, StartFenced: false));
+        _here.Apply(new AlterConfigs(Guid.NewGuid(), [new(Metadata.ConfigResource.Broker(2), false, [ofBroker])]));
+
+        var changes = Compare(Source("orders", new SourceConfig("segment.ms", "604800000", IsOwn: false)));
+
+        Assert.Equal("604800000", Assert.Single(changes.New).Configs.GetValueOrDefault("segment.ms"));
     }
 
     [Fact]

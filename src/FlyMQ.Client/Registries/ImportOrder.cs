@@ -1,4 +1,4 @@
-namespace FlyMQ.Cli.Schemas;
+namespace FlyMQ.Client.Registries;
 
 /// <summary>The order in which the versions of another registry are imported. Pure.</summary>
 internal static class ImportOrder
