@@ -171,13 +171,21 @@ public sealed class WholeTransactionsTests : IDisposable
     {
         await using var lost = await new TieredNode(_store).StartAsync();
         var isFirst = kind == "the first to be tiered";
-        await lost.Client.CreateAsync("other", 1, isFirst ? [] : TieredNode.Tiered);
+        await lost.Client.CreateAsync("other");
         var id = await lost.Client.CreateAsync("orders", 2, kind == "restored" ? TieredNode.Tiered : []);
         var writer = await new WireProducer(lost.Client, "bank", version2: true).InitAsync();
         var isOldWhole = kind is "restored" or "tiered";
         await CommitAsync("old", "orders");
-        await (isFirst ? Task.CompletedTask : lost.UntilSavedAsync("other", end: 2));
-        await (isFirst ? Task.CompletedTask : lost.MomentAsync());
+        if (!isFirst)
+        {
+            await lost.Api.ChangeAsync(
+                "PATCH topics/other/configs",
+                """{"configs":{"remote.storage.enable":"true"}}"""
+            );
+            await lost.UntilLedAsync("other");
+            await lost.UntilSavedAsync("other", end: 2);
+            await lost.MomentAsync();
+        }
 
         // No catalog comes until the next transaction is committed, and the second partition never uploads that.
         var topic = kind == "restored" ? "restored" : "orders";
