@@ -7,11 +7,22 @@ internal sealed class Command : IDisposable
 {
     private readonly Process _process;
 
-    public Command(string program, IEnumerable<string> arguments)
+    public Command(string program, IEnumerable<string> arguments, string? input = null)
     {
         _process = Process.Start(
-            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+            new ProcessStartInfo(program, arguments)
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                RedirectStandardInput = input is not null,
+            }
         )!;
+        if (input is not null)
+        {
+            _process.StandardInput.WriteLine(input);
+            _process.StandardInput.Close();
+        }
+
         Ended = EndAsync();
     }
 

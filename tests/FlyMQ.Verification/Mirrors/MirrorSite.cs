@@ -42,7 +42,11 @@ internal sealed class MirrorSite(Random random)
     /// <returns>The file of settings with which librdkafka would log in there.</returns>
     public string Guard(TestCertificates certificates)
     {
-        var certificate = certificates.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30));
+        var certificate = certificates.Issue(
+            $"{Path.GetFileName(Cluster.Folder)}.pem",
+            "CN=broker",
+            TimeSpan.FromDays(30)
+        );
         Cluster.Settings["security.protocols"] = "guarded=SASL_SSL";
         Cluster.Settings["security.tls.certificate_file"] = certificate;
         Cluster.Settings["security.tls.key_file"] = TestCertificates.KeyOf(certificate);
@@ -52,7 +56,7 @@ internal sealed class MirrorSite(Random random)
         }
 
         var addresses = ClusterUnderTest.Ids.Select(node => $"127.0.0.1:{Cluster[node].GuardedPort}");
-        var file = Path.Combine(certificates.Folder, "client.conf");
+        var file = Path.ChangeExtension(certificate, "conf");
         File.WriteAllText(
             file,
             $"""
@@ -102,10 +106,14 @@ internal sealed class MirrorSite(Random random)
     }
 
     /// <returns>What the command has printed.</returns>
-    public async Task<string> RunAsync(int node, string line, int code = 0)
+    public async Task<string> RunAsync(int node, string line, int code = 0, string? input = null)
     {
         var url = $"http://127.0.0.1:{Cluster[node].AdminPort}";
-        using var command = new Command(Cli, ["--url", url, "--password", Cluster.AdminPassword, .. line.Split(' ')]);
+        using var command = new Command(
+            Cli,
+            ["--url", url, "--password", Cluster.AdminPassword, .. line.Split(' ')],
+            input
+        );
         var (ended, output, error) = await command.Ended.WaitAsync(TimeSpan.FromMinutes(2));
         Assert.True(ended == code, $"{line} has ended with {ended}:\n{output}{error}");
         return output + error;

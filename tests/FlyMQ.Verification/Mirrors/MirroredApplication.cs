@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Clients;
@@ -45,7 +46,34 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
     public static (string Key, string? Value) CompactedAt(long offset) =>
         ($"key {offset % 40}", offset % 7 == 3 ? null : $"value {offset}");
 
-    public static List<Seen> Read(string bootstrap, string topic, IsolationLevel isolation)
+    public static void AssertCompacted(List<Seen> records)
+    {
+        Assert.All(records, record => Assert.Equal(CompactedAt(record.Offset), (record.Key, record.Value)));
+        var end = records[^1].Offset + 1;
+        var newest = Enumerable
+            .Range(0, (int)end)
+            .GroupBy(offset => CompactedAt(offset).Key)
+            .Select(key => (long)key.Max());
+        Assert.Empty(newest.Except(records.Select(record => record.Offset)));
+        Assert.True(records.Count < end, "Nothing was compacted.");
+    }
+
+    public static List<Seen> Read(string bootstrap, string topic, IsolationLevel isolation, int? partitions = null) =>
+        ReadBytes(bootstrap, topic, isolation, partitions ?? (topic == Compacted ? 1 : Partitions))
+            .ConvertAll(record => new Seen(
+                record.Partition,
+                record.Offset,
+                record.Message.Key,
+                record.Message.Value is { } value ? Encoding.UTF8.GetString(value) : null,
+                record.Message.Timestamp.UnixTimestampMs
+            ));
+
+    public static List<ConsumeResult<string, byte[]?>> ReadBytes(
+        string bootstrap,
+        string topic,
+        IsolationLevel isolation,
+        int partitions
+    )
     {
         ConsumerConfig config = new()
         {
@@ -57,12 +85,12 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
             IsolationLevel = isolation,
         };
         using var scope = Librdkafka.DestroyAtEnd(
-            new ConsumerBuilder<string, string?>(config).Build(),
+            new ConsumerBuilder<string, byte[]?>(config).Build(),
             out var consumer
         );
-        var open = Enumerable.Range(0, topic == Compacted ? 1 : Partitions).ToHashSet();
+        var open = Enumerable.Range(0, partitions).ToHashSet();
         consumer.Assign(open.Select(partition => new TopicPartitionOffset(topic, partition, Offset.Beginning)));
-        List<Seen> seen = [];
+        List<ConsumeResult<string, byte[]?>> seen = [];
         while (open.Count > 0)
         {
             var next = consumer.Consume(Patience) ?? throw new TimeoutException($"{topic} does not end.");
@@ -72,7 +100,7 @@ internal sealed class MirroredApplication(string bootstrap, string site) : IAsyn
             }
             else
             {
-                seen.Add(SeenOf(next));
+                seen.Add(next);
             }
         }
 

@@ -39,6 +39,9 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     /// <summary>The port of a second listener for clients, named <c>guarded</c>. Null for none.</summary>
     public int? GuardedPort { get; set; }
 
+    /// <summary>The port of the schema registry. 0 for any.</summary>
+    public int RegistryPort { get; set; }
+
     /// <summary>The program of the next start.</summary>
     public string Binary { get; set; }
 
@@ -109,7 +112,7 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         // The runtime keeps sockets for diagnostics there, and a killed process cannot delete them.
         start.Environment["TMPDIR"] = Folder;
         // A variable, because an earlier release would refuse the flag.
-        start.Environment["FLYMQ_SCHEMAS_LISTEN"] = "127.0.0.1:0";
+        start.Environment["FLYMQ_SCHEMAS_LISTEN"] = Invariant($"127.0.0.1:{RegistryPort}");
         _process = Process.Start(start) ?? throw new InvalidOperationException($"{Binary} did not start");
     }
 

@@ -87,18 +87,6 @@ public sealed class MirrorTests : IAsyncDisposable
             select (((string)topic["name"]!, (int)partition!["partition"]!), (long?)partition[field] ?? -1)
         ).ToDictionary();
 
-    private static void AssertCompacted(List<Seen> records)
-    {
-        Assert.All(records, record => Assert.Equal(CompactedAt(record.Offset), (record.Key, record.Value)));
-        var end = records[^1].Offset + 1;
-        var newest = Enumerable
-            .Range(0, (int)end)
-            .GroupBy(offset => CompactedAt(offset).Key)
-            .Select(key => (long)key.Max());
-        Assert.Empty(newest.Except(records.Select(record => record.Offset)));
-        Assert.True(records.Count < end, "Nothing was compacted.");
-    }
-
     /// <summary>Waits until every client has got further, and the second site has what they have done.</summary>
     /// <returns>Offsets of the group, and ends of the partitions, that the second site is known to have.</returns>
     private async Task<(Dictionary<int, long> Committed, Dictionary<(string, int), long> Ends)> FollowsAsync(
