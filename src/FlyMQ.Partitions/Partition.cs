@@ -157,6 +157,13 @@ public sealed partial class Partition : ILogListener
         }
     }
 
+    /// <summary>The end of a mirror's source, as this node has last heard it; −1 before.</summary>
+    internal long SourceEnd
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = -1;
+
     /// <summary>Null unless a mirror writes the partition. Set before each change of role. No copied batch follows a mark that ends the copying.</summary>
     internal MirrorMark? Mirror
     {

@@ -193,7 +193,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
         lock (_gate)
         {
             _last = lastEpoch >= 0 ? (end, lastEpoch) : null;
-            _sourceEnd = Math.Max(sourceEnd, end.Value);
+            partition.SourceEnd = _sourceEnd = Math.Max(sourceEnd, end.Value);
             _lastTimestampMs = timestampMs >= 0 ? timestampMs : _lastTimestampMs;
             _soundAtMs ??= nowMs;
             _awaited = end.Value >= sourceEnd ? (sourceEnd, nowMs) : _awaited ?? (sourceEnd, nowMs);

@@ -374,7 +374,9 @@ internal sealed class LedShare : IPartitionWatcher
         {
             // A record of the dead-letter topic is there already. Its letter would be the group's next job, for ever.
             DeadLetterTopic = rules.DeadLetterTopic == Partition.Topic ? "" : rules.DeadLetterTopic,
-            IsMirrored = _parts.Metadata.Image.TopicOrNull(Key.Partition.TopicId)?.Mirror is not null,
+            IsMirrored =
+                Partition.Log.Config.Compaction is null
+                && _parts.Metadata.Image.TopicOrNull(Key.Partition.TopicId)?.Mirror is not null,
         };
     }
 

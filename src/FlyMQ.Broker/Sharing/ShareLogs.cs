@@ -15,6 +15,12 @@ internal static class ShareLogs
             log.GapsBelow,
             log.Config.Compaction is null ? Offset.Zero : LocalStartOf(partition)
         );
+        if (IsCompactedCopy(partition))
+        {
+            // The source's gaps of today may not be copied yet. Later ones have taken jobs, here or there.
+            compactedBelow = Offset.Max(compactedBelow, Offset.Max(endOffset, new(partition.SourceEnd)));
+        }
+
         return new ShareLog(startOffset, endOffset.Value, compactedBelow.Value)
         {
             NonJobsBetween = (from, until) => partition.SkippedByTransactions(new Offset(from), new Offset(until)),
@@ -24,9 +30,14 @@ internal static class ShareLogs
     }
 
     /// <summary>Has the bucket's manifest downloaded, if that is needed to count the jobs from an offset on.</summary>
-    /// <returns>False until it is there.</returns>
+    /// <returns>False until it is there, and while an empty copy has not heard of its source.</returns>
     public static bool PrepareCount(Partition partition, long offset)
     {
+        if (IsCompactedCopy(partition) && partition is { SourceEnd: < 0, View.EndOffset.Value: 0 })
+        {
+            return false;
+        }
+
         offset = Math.Max(offset, partition.View.LogStartOffset.Value);
         if (
             partition.Remote is not { KnowsRanges: false } remote
@@ -41,6 +52,9 @@ internal static class ShareLogs
         return remote.KnowsRanges;
     }
 
+    private static bool IsCompactedCopy(Partition partition) =>
+        partition is { Mirror: not null, Log.Config.Compaction: not null };
+
     private static Offset LocalStartOf(Partition partition) =>
         partition.View.Tier?.ServedFrom ?? partition.Log.StartOffset;
 
@@ -48,7 +62,7 @@ internal static class ShareLogs
     {
         // The log knows the number of records only for whole segments, so the first one is looked into.
         var (log, jobs) = (partition.Log, 0L);
-        from = Offset.Max(from, partition.View.LogStartOffset);
+        (from, until) = (Offset.Max(from, partition.View.LogStartOffset), Offset.Min(until, partition.View.EndOffset));
         if (from > LocalStartOf(partition) && from < until)
         {
             var end = Offset.Min(log.EndOfSegment(from), until);

@@ -39,7 +39,7 @@ internal sealed record ShareRules
     /// <summary>False until the cluster's <c>metadata.version</c> allows them. Dead jobs stay dying then.</summary>
     public bool HasColdPages { get; init; } = true;
 
-    /// <summary>True while the topic is a mirror's copy.</summary>
+    /// <summary>True while the topic is a mirror's copy, and not compacted. All its gaps are its source's then.</summary>
     public bool IsMirrored { get; init; }
 
     /// <summary>Empty if records die without a letter.</summary>

@@ -99,6 +99,7 @@ internal sealed class MirroringBroker : TestBroker
         options with
         {
             RetentionCheckIntervalMs = 20,
+            Cleaner = options.Cleaner with { BackoffMs = 20 },
         };
 
     private async Task MirrorAsync(

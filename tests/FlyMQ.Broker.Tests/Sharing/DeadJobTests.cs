@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Tests.Mirroring;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Metadata;
@@ -8,6 +9,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Records;
 using static FlyMQ.Partitions.Sharing.AcknowledgeType;
@@ -162,6 +164,46 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
             .Change(window =>
                 Assert.Equal([(Death.Compacted, 2)], window.Gone.Select(range => ((Death)range.Death, range.Count)))
             );
+    }
+
+    [Fact]
+    public async Task A_mirrors_copy_counts_the_jobs_that_compaction_takes_but_not_the_earlier_gaps_of_its_source()
+    {
+        const string Topic = MirroringBroker.Topic;
+        (string, string)[] compacted = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0")];
+        await using var source = await MirroringBroker.StartAsync();
+        await using var copy = await MirroringBroker.StartAsync();
+        var there = await source.ConnectAsync();
+        await using var writer = new ShareScene(source, there, Topic, await there.CreateAsync(Topic, 1, compacted));
+        async Task CompactAsync(MirroringBroker at, int removed, string last)
+        {
+            var log = at.Partition.Log;
+            log.EndSegment();
+            await writer.ProduceAsync(last);
+            await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, log.EndOffset) == removed, "the cleaner");
+        }
+
+        await writer.ProduceAsync("a=0", "a=1");
+        await CompactAsync(source, removed: 1, "x=1");
+        await copy.MirrorAsync(source, compacted);
+        await using var scene = new ShareScene(
+            copy,
+            await copy.ConnectAsync(),
+            Topic,
+            copy.Metadata.Image.Topics[Topic].Id
+        );
+        await scene.Admin.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [scene.Group] });
+        await copy.ReachesAsync(3);
+        await AlterAsync(scene, offset: 0);
+        await TieredBroker.UntilAsync(() => ShareOf(copy, scene) is not null, "the leader's load");
+        await ShareOf(copy, scene).UntilUsableAsync(default);
+        await writer.ProduceAsync("b=1");
+        await writer.ProduceAsync("b=2");
+        await copy.ReachesAsync(5);
+        await CompactAsync(copy, removed: 2, "y=1");
+
+        Assert.Equal("a=1 x=1 b=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 4));
+        Assert.Equal(["3 Compacted"], DeadOf(copy, scene));
     }
 
     [Fact]
