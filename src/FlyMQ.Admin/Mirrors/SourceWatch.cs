@@ -15,8 +15,6 @@ namespace FlyMQ.Admin.Mirrors;
 /// </summary>
 internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
 {
-    public const string Reason = "source_still_written";
-
     private const int ShortestPauseMs = 2000,
         FailureMs = 10_000,
         LongestPauseMs = 30_000,
@@ -29,14 +27,6 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
     private long _revision;
 
     private BrokerParts Parts => cluster.Backend.Parts;
-
-    public static MirrorFinding FindingOf(string topic, long records) =>
-        new(
-            Reason,
-            $"The source has {records} record(s) in {topic} that were not copied before its promotion. "
-                + "Move the producer that still writes there, and bring them over.",
-            topic
-        );
 
     public async Task RunAsync()
     {

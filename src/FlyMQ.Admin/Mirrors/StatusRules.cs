@@ -49,7 +49,9 @@ internal static class StatusRules
             topics,
             [.. mirror.Ended.Keys],
             ends.Check?.Groups ?? [],
-            state == "promoted" ? problems.FindAll(problem => problem.Reason == SourceWatch.Reason) : problems,
+            state == "promoted"
+                ? problems.FindAll(problem => problem.Reason == Nodes.MirrorReports.StillWritten)
+                : problems,
             [.. findings.Notes, .. ends.Check?.Notes ?? []],
             ends.Check?.AgeMs / 1000.0,
             ends.Missing,

@@ -1,4 +1,3 @@
-using FlyMQ.Admin.Mirrors;
 using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Mirrors;
@@ -43,6 +42,8 @@ internal sealed record CheckReport(
 /// <summary>Collects what this node knows of a mirror.</summary>
 internal static class MirrorReports
 {
+    public const string StillWritten = "source_still_written";
+
     private const int MostUncopied = 100;
 
     /// <param name="topics">Null for all of the mirror's, and its check.</param>
@@ -97,7 +98,7 @@ internal static class MirrorReports
         var checks = backend.Broker.MirrorChecks;
         List<MirrorFinding> written =
         [
-            .. checks.UncopiedOf(mirror.Id).Take(MostUncopied).Select(t => SourceWatch.FindingOf(t.Topic, t.Records)),
+            .. checks.UncopiedOf(mirror.Id).Take(MostUncopied).Select(t => UncopiedIn(t.Topic, t.Records)),
         ];
         if (topics is not null || checks.Of(mirror.Id) is not { } check)
         {
@@ -110,6 +111,14 @@ internal static class MirrorReports
             new CheckReport([.. check.Problems, .. written], check.Notes, check.Groups, ageMs)
         );
     }
+
+    private static MirrorFinding UncopiedIn(string topic, long records) =>
+        new(
+            StillWritten,
+            $"The source has {records} record(s) in {topic} that were not copied before its promotion. "
+                + "Move the producer that still writes there, and bring them over.",
+            topic
+        );
 
     private static bool TryRead(Partition? partition, MirrorSavepoint? savepoint, out List<ProducerTail>? producers)
     {

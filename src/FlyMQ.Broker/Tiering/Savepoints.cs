@@ -47,11 +47,10 @@ internal sealed class Savepoints : ISavepoints, IDisposable
         }
 
         var parts = await AskAsync(Leaders(), new(Guid.Empty, SavepointStep.ReadEnds)).ConfigureAwait(false);
-        var image = _metadata.Image;
         return parts
             .Values.SelectMany(part => part.Ends)
             .Any(end =>
-                image.TopicOrNull(end.Id.TopicId) is { } topic
+                _metadata.Image.TopicOrNull(end.Id.TopicId) is { } topic
                 && IsSaved(topic)
                 && last.GetValueOrDefault(end.Id) != end.End
             );

@@ -29,6 +29,21 @@ internal static class RemovedRecords
                 }
             }
 
+            // A mirror's copy gets its gaps with the batches.
+            from = Offset.Max(from, log.TailStartOffset);
+            if (from < upTo)
+            {
+                removed += upTo - from;
+                for (var i = log.Tail.IndexOf(from); i < log.Tail.Count && log.Tail[i].BaseOffset < upTo; i++)
+                {
+                    ref readonly var batch = ref log.Tail[i];
+                    removed -= Math.Min(
+                        batch.Records,
+                        Offset.Min(batch.NextOffset, upTo) - Offset.Max(batch.BaseOffset, from)
+                    );
+                }
+            }
+
             return removed;
         }
     }

@@ -172,9 +172,11 @@ internal sealed class LogState
                 NextSegment.Begin(NextSegment.BaseAfter(EndOffset, baseOffset));
             }
 
-            if (baseOffset > EndOffset)
+            // A copied batch may have lost records to the other log's cleaner.
+            var isThinned = header.RecordCount < next - baseOffset;
+            if (baseOffset > EndOffset || isThinned)
             {
-                Cleaner.Progress = Cleaner.Progress with { GapsBelow = Offset.Max(Cleaner.Progress.GapsBelow, baseOffset) };
+                Cleaner.Progress = Cleaner.Progress with { GapsBelow = Offset.Max(Cleaner.Progress.GapsBelow, isThinned ? next : baseOffset) };
             }
 
             NextSegment.Add(size, timestampMs);
