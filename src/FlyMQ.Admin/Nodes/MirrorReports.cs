@@ -1,5 +1,6 @@
 using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Mirroring;
@@ -95,6 +96,7 @@ internal static class MirrorReports
             }
         }
 
+        HideUnproven(led, backend, image);
         var checks = backend.Broker.MirrorChecks;
         List<MirrorFinding> written =
         [
@@ -110,6 +112,26 @@ internal static class MirrorReports
             led,
             new CheckReport([.. check.Problems, .. written], check.Notes, check.Groups, ageMs)
         );
+    }
+
+    /// <summary>Offsets would follow records whose warning the controller has not got yet. This looks after the ends were read.</summary>
+    private static void HideUnproven(List<CopiedPartition> led, AdminBackend backend, ClusterImage image)
+    {
+        foreach (var figures in backend.Broker.Mirroring?.Figures() ?? [])
+        {
+            if (
+                figures.UnprovenFrom is { } end
+                && image.TopicOrNull(figures.Id.TopicId) is { Name: var topic }
+                && led.FindIndex(one => one.Topic == topic && one.Partition == figures.Id.Partition) is >= 0 and var at
+            )
+            {
+                led[at] = led[at] with
+                {
+                    Copied = Math.Min(led[at].Copied, end),
+                    Stable = Math.Min(led[at].Stable, end),
+                };
+            }
+        }
     }
 
     private static MirrorFinding UncopiedIn(string topic, long records) =>

@@ -31,6 +31,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     private int _retryMs;
     private long _retryAtMs;
     private long _sourceEnd = -1;
+    private long _unprovenFrom;
     private (Offset End, int Epoch)? _last;
 
     // Times of day: when the source last had no more than this log, and when it had an end that is not reached yet.
@@ -221,8 +222,10 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     /// <summary>A cursor goes on although nothing shows that the source's log continues this one.</summary>
     public void NoteUnproven()
     {
+        var copied = partition.View.HighWatermark.Value;
         lock (_gate)
         {
+            _unprovenFrom = _news.Warning is null ? copied : _unprovenFrom;
             _news = _news with { Warning = _news.Warning ?? MirroredPartition.Unproven };
         }
 
@@ -292,6 +295,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
             return new MirrorFigures(partition.Id, view.HighWatermark.Value, _sourceEnd, lagMs, error)
             {
                 IsCompared = _cursor?.CompleteAtMs >= 0 && _news == MirroredPartition.Sound,
+                UnprovenFrom = _news.Warning == MirroredPartition.Unproven ? _unprovenFrom : null,
             };
         }
     }
