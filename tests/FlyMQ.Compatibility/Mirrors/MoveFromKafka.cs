@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Cluster;
@@ -30,6 +32,11 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
         var properties = await WritePropertiesAsync(certificates, flymq[1].Folder);
         await StepAsync("begin");
 
+        // Any registry with Confluent's API will do.
+        await using var registry = await BrokerProcess.StartAsync();
+        await RegisterAsync(registry, "unrelated", "\"int\"");
+        var early = await RegisterAsync(registry, "orders.plain-value", "\"string\"");
+
         string[] create =
         [
             "create",
@@ -40,6 +47,8 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
             properties,
             "--topics",
             "orders.*",
+            "--schemas-from",
+            $"http://127.0.0.1:{registry.SchemaPort}",
         ];
         await MirrorAsync(flymq[2], [.. create, "--dry-run"]);
         await MirrorAsync(flymq[2], create);
@@ -53,10 +62,13 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
             await StepAsync("heal");
         }
 
+        var late = await RegisterAsync(registry, "orders.jobs-value", "\"long\"");
         await StepAsync("stop");
         await MirrorAsync(flymq[3], "promote", "old");
         await StepAsync("compare");
         await StepAsync("go on");
+        Assert.Equal("\"string\"", await SchemaAsync(flymq[1], early));
+        Assert.Equal("\"long\"", await SchemaAsync(flymq[2], late));
         var status = JsonElement.Parse((await MirrorAsync(flymq[1], "status", "old", "-o", "json")).OutputBytes);
         Assert.Equal("promoted", status.GetProperty("mirror").GetProperty("state").GetString());
 
@@ -73,6 +85,31 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
                 throw;
             }
         }
+    }
+
+    private static async Task<int> RegisterAsync(BrokerProcess node, string subject, string schema)
+    {
+        using var http = new HttpClient();
+        using var body = new StringContent(
+            new JsonObject { ["schema"] = schema }.ToJsonString(),
+            Encoding.UTF8,
+            "application/json"
+        );
+        using var answer = await http.PostAsync(
+            $"http://127.0.0.1:{node.SchemaPort}/subjects/{subject}/versions",
+            body
+        );
+        return JsonElement
+            .Parse(await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync())
+            .GetProperty("id")
+            .GetInt32();
+    }
+
+    private static async Task<string?> SchemaAsync(BrokerProcess node, int id)
+    {
+        using var http = new HttpClient();
+        var answer = await http.GetStringAsync($"http://127.0.0.1:{node.SchemaPort}/schemas/ids/{id}");
+        return JsonElement.Parse(answer).GetProperty("schema").GetString();
     }
 
     /// <summary>The file of a Java client, with a trust store of keytool's.</summary>

@@ -171,7 +171,7 @@ public final class Move {
 
     /** The same producers and the same groups, at FlyMQ. */
     private void goOn() throws Exception {
-        Queue.goOn(flymq);
+        Queue.goOn(kafka, flymq);
         var committed = kafka.committed(Group.ID);
         expect("the group's offsets", committed, flymq.committed(Group.ID));
         var later = new Load(flymq, "flymq");

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
@@ -29,20 +28,24 @@ final class Queue {
     static void begin(Cluster kafka) throws Exception {
         var keys = List.of(set("share.auto.offset.reset", "earliest"), set(ISOLATION, "read_committed"));
         kafka.admin().incrementalAlterConfigs(Map.of(KEYS, keys)).all().get();
-        produce(kafka, 0, FINISHED);
-        work(kafka, 0, FINISHED);
-        Callable<Boolean> isStored = () -> {
-            var starts = kafka.admin().listShareGroupOffsets(Map.of(ID, new ListShareGroupOffsetsSpec())).all().get().get(ID);
-            return starts.get(PARTITION) != null && starts.get(PARTITION).startOffset() == FINISHED;
-        };
-        Cluster.until("Kafka has stored the share group's position", isStored);
+        // The start that Kafka tells may be behind its last acknowledgement.
+        for (int from = 0; from < FINISHED; from += FINISHED / 2) {
+            produce(kafka, from, from + FINISHED / 2);
+            work(kafka, from, from + FINISHED / 2);
+        }
+        if (startAt(kafka) <= 0) throw new AssertionError("Kafka tells the start " + startAt(kafka));
         produce(kafka, FINISHED, ALL);
     }
 
-    static void goOn(Cluster flymq) throws Exception {
+    static void goOn(Cluster kafka, Cluster flymq) throws Exception {
         String isolation = flymq.admin().describeConfigs(List.of(KEYS)).all().get().get(KEYS).get(ISOLATION).value();
         if (!isolation.equals("read_committed")) throw new AssertionError("the share group has " + isolation);
-        work(flymq, FINISHED, ALL);
+        work(flymq, startAt(kafka), ALL);
+    }
+
+    private static int startAt(Cluster cluster) throws Exception {
+        var starts = cluster.admin().listShareGroupOffsets(Map.of(ID, new ListShareGroupOffsetsSpec())).all().get().get(ID);
+        return (int) starts.get(PARTITION).startOffset();
     }
 
     private static AlterConfigOp set(String key, String value) {
