@@ -545,7 +545,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new RenewDelegationTokenHandler())
             .Add(new ExpireDelegationTokenHandler())
             .Add(new DescribeDelegationTokenHandler())
-            .Add(new DescribeUserScramCredentialsHandler(parts.Metadata))
+            .Add(new UserTellingHandler(new DescribeUserScramCredentialsHandler(parts.Metadata), parts.Metadata, parts.Time))
             .Add(Changing(new AlterUserScramCredentialsHandler(parts.Metadata, changes, Guid.NewGuid)))
             .Add(new DescribeClientQuotasHandler(parts.Metadata))
             .Add(Changing(new AlterClientQuotasHandler(parts.Metadata, changes, Guid.NewGuid)))

@@ -87,6 +87,9 @@ public sealed record ClusterImage
     /// <summary>The mirrors, by name.</summary>
     internal ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; init; } = ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);
 
+    /// <summary>The access rules that deleted mirrors have left, each with the id of its source. The next mirror of that source revokes them.</summary>
+    internal ImmutableSortedDictionary<AclRule, string> LeftAcls { get; init; } = ImmutableSortedDictionary<AclRule, string>.Empty;
+
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 
     public RecentCommands Recent { get; internal init; } = RecentCommands.None;

@@ -67,6 +67,7 @@ internal sealed class ImageEdit(ClusterImage image)
         if (topic.Mirror is { } mark)
         {
             Put(Image.Mirrors[mark.Mirror].Without(topic, MirrorEnd.Deleted));
+            AclOwners.EndWithTopic(this, Image.Mirrors[mark.Mirror], topic.Name);
         }
     }
 
@@ -129,8 +130,10 @@ internal sealed class ImageEdit(ClusterImage image)
     public void Remove(AclRule rule)
     {
         var acls = Image.Acls.Remove(rule);
-        Image = ReferenceEquals(acls, Image.Acls) ? Image : Image with { Acls = acls, AclBytes = Image.AclBytes - rule.Bytes };
+        Image = ReferenceEquals(acls, Image.Acls) ? Image : Image with { Acls = acls, AclBytes = Image.AclBytes - rule.Bytes, LeftAcls = Image.LeftAcls.Remove(rule) };
     }
+
+    public void SetLeftAcls(ImmutableSortedDictionary<AclRule, string> left) => Image = Image with { LeftAcls = left };
 
     public void SetAuditHead(int nodeId, AuditHead head) => Image = Image with { AuditHeads = Image.AuditHeads.SetItem(nodeId, head) };
 

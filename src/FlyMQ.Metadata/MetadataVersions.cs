@@ -44,6 +44,9 @@ public static class MetadataVersions
     /// <summary>Mirrors copy share groups, and the keys of all groups.</summary>
     internal const short MirroredShares = DeadJobs;
 
+    /// <summary>The users that follow a mirror's source, and what a mirror remembers of its rules and quotas.</summary>
+    internal const short MirroredAccess = DeadJobs;
+
     public const short Oldest = FixedNodes;
     public const short Latest = DeadJobs;
 

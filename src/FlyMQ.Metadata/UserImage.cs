@@ -9,6 +9,9 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     /// <summary>The version of the first image with this user; 0 for a cluster's first users and those of a release. It tells the user from a deleted one of the same name.</summary>
     public long CreatedAt { get; init; }
 
+    /// <summary>The id of the cluster whose user a mirror has copied. Null for one that was made or changed here.</summary>
+    internal string? CopiedFrom { get; init; }
+
     public ScramCredential? CredentialOrNull(ScramMechanism mechanism)
     {
         foreach (var credential in Credentials)

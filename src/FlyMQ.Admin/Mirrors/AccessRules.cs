@@ -9,22 +9,12 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>Decides which of a source's access rules and quotas hold here. Pure.</summary>
 internal static class AccessRules
 {
-    /// <summary>More do not fit into <see cref="AclLimits.Bytes"/>.</summary>
-    private const int MaxRules = 100_000;
-
     /// <summary>
     /// Takes the rules about topics, groups and transactional ids. Those about the cluster stay behind, so the source can
-    /// neither take this cluster over nor lock its operator out. No rule may cover a topic that is this cluster's own.
+    /// neither take this cluster over nor lock its operator out. <see cref="RuleScope"/> says where they hold.
     /// </summary>
-    /// <param name="mirrored">The topics that the mirror copies, or has promoted.</param>
-    /// <param name="others">The other topics of this cluster.</param>
     /// <returns>Null, and a problem, if the rules would allow more here than at the source.</returns>
-    public static HashSet<AclRule>? Acls(
-        IReadOnlyList<AclRule> source,
-        IReadOnlyCollection<string> mirrored,
-        IReadOnlyCollection<string> others,
-        Findings findings
-    )
+    public static HashSet<AclRule>? Acls(IReadOnlyList<AclRule> source, Findings findings)
     {
         var byType = source.ToLookup(rule =>
             rule.ResourceType is AclResourceType.Topic or AclResourceType.Group or AclResourceType.TransactionalId
@@ -73,47 +63,7 @@ internal static class AccessRules
             );
         }
 
-        var ofTopics = rules.ToLookup(rule => rule.ResourceType == AclResourceType.Topic);
-        var sorted = others.Order(StringComparer.Ordinal).ToArray();
-        if (ofTopics[true].SelectMany(rule => Covered(rule, sorted)).FirstOrDefault() is not { } own)
-        {
-            return [.. rules];
-        }
-
-        // All are narrowed or none: a pattern that allows must not outlast one that denies.
-        findings.Note(
-            "acls_narrowed",
-            $"A rule of the source covers {own}, which is not the mirror's. So its rules are copied for each mirrored topic by name."
-        );
-        sorted = [.. mirrored.Order(StringComparer.Ordinal)];
-        List<AclRule> narrowed =
-        [
-            .. ofTopics[true]
-                .SelectMany(
-                    rule => Covered(rule, sorted),
-                    (rule, topic) => rule with { ResourceName = topic, Pattern = AclPatternType.Literal }
-                )
-                .Take(MaxRules + 1),
-        ];
-        if (narrowed.Count > MaxRules)
-        {
-            findings.Problem("acls_refused", $"No rules are copied, because they would be more than {MaxRules}.");
-            return null;
-        }
-
-        return [.. ofTopics[false], .. narrowed];
-    }
-
-    /// <summary>
-    /// Tells the rules that cover promoted topics, and none that is still copied. They follow no more: operators take
-    /// rights away at the source to keep its clients out, and the same clients need them here.
-    /// </summary>
-    public static Func<AclRule, bool> Settled(IEnumerable<string> promoted, IEnumerable<string> copied)
-    {
-        string[] left = [.. promoted.Order(StringComparer.Ordinal)],
-            staying = [.. copied.Order(StringComparer.Ordinal)];
-        return rule =>
-            rule.ResourceType == AclResourceType.Topic && Covered(rule, left).Any() && !Covered(rule, staying).Any();
+        return [.. rules];
     }
 
     /// <summary>The source's quotas that can be set here.</summary>
@@ -163,20 +113,4 @@ internal static class AccessRules
                 .Where(name => image.UserOrNull(name) is null)
                 .Order(StringComparer.Ordinal),
         ];
-
-    private static IEnumerable<string> Covered(AclRule rule, string[] sorted)
-    {
-        var isLiteral = rule.Pattern == AclPatternType.Literal;
-        if (isLiteral && rule.ResourceName == AclRule.Wildcard)
-        {
-            return sorted;
-        }
-
-        var at = Array.BinarySearch(sorted, rule.ResourceName, StringComparer.Ordinal);
-        return sorted
-            .Skip(at < 0 ? ~at : at)
-            .TakeWhile(topic =>
-                isLiteral ? topic == rule.ResourceName : topic.StartsWith(rule.ResourceName, StringComparison.Ordinal)
-            );
-    }
 }

@@ -52,7 +52,11 @@ internal static class ClusterStates
                 ? "The global mode of the schema registry."
                 : "Schemas, so records that name one cannot be decoded here. They follow with --schemas, or --schemas-from URL."
         ),
-        new("users", ["Image.Users"], _ => "Users and their passwords. Create them here."),
+        new("users", ["Image.Users"], mirror =>
+            mirror.CopiesUsers
+                ? "The password of admin, and of each user who has one of this cluster's own."
+                : "Users and their passwords. From a FlyMQ they follow with --users. Otherwise create them here."
+        ),
         new("access_rules", ["Image.Acls"], mirror =>
             mirror.CopiesAcls ? "Access rules on the cluster itself." : "Access rules. They follow with --acls."
         ),
@@ -94,7 +98,7 @@ internal static class ClusterStates
             "Topic.Pointers"
         ),
         Stays("audit_trail", "The audit trail.", "Image.AuditHeads"),
-        Stays("mirrors", "The source's own mirrors.", "Image.Mirrors", "Topic.Mirror"),
+        Stays("mirrors", "The source's own mirrors.", "Image.Mirrors", "Image.LeftAcls", "Topic.Mirror"),
         // Each cluster keeps these for itself, and no client sees them.
         new(
             "bookkeeping",

@@ -1,5 +1,8 @@
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Broker.Auditing;
+using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
@@ -17,7 +20,9 @@ internal static class MirrorAudit
         string mirror,
         string action,
         MetadataCommand command,
-        IReadOnlyList<AuditChange> changes
+        IReadOnlyList<AuditChange> changes,
+        IEnumerable<AclRule>? addedRules = null,
+        IEnumerable<AclRule>? removedRules = null
     )
     {
         if (call.DryRun)
@@ -27,9 +32,21 @@ internal static class MirrorAudit
 
         var origin = call.Caller.Origin(call.Caller.ClientId) with { Api = call.Route };
         var happened = new AuditEvent(AuditType.MirrorChange, origin, $"Mirror:{mirror}", action) { Changes = changes };
+        List<AuditEvent> events = [happened, .. EventsOf(call.Image, addedRules ?? [], removedRules ?? [], origin)];
+        if (call.Parts.Audit.ProblemOfSize(events) is not null && events.Count > 1)
+        {
+            events =
+            [
+                happened with
+                {
+                    Changes = [.. changes, new("resources_with_changed_rules", null, $"{events.Count - 1}")],
+                },
+            ];
+        }
+
         var result = await new AuditedChanges(call.Parts.Metadata, call.Parts.Audit).ProposeAsync(
             command,
-            [happened],
+            events,
             call.Aborted
         );
         var isConflict = result.Error is ErrorCode.DuplicateResource or ErrorCode.InvalidUpdateVersion;
@@ -39,6 +56,24 @@ internal static class MirrorAudit
             result.Message
         );
     }
+
+    /// <summary>The events of a change of rules. A rule that was deleted here is only forgotten.</summary>
+    public static List<AuditEvent> EventsOf(
+        ClusterImage image,
+        IEnumerable<AclRule> added,
+        IEnumerable<AclRule> removed,
+        AuditOrigin by
+    ) =>
+        [
+            .. AclChanges.EventsOf(
+                removed.Where(image.Acls.Contains),
+                AclOperation.Delete,
+                by,
+                before: true,
+                after: false
+            ),
+            .. AclChanges.EventsOf(added, AclOperation.Create, by, before: false, after: true),
+        ];
 
     /// <summary>The settings that differ, without the sealed ones.</summary>
     /// <param name="before">Null for a new mirror.</param>
@@ -52,6 +87,7 @@ internal static class MirrorAudit
             Of("groups", settings => settings.GroupPattern ?? ""),
             Of("acls", settings => settings.CopiesAcls ? "true" : "false"),
             Of("quotas", settings => settings.CopiesQuotas ? "true" : "false"),
+            Of("users", settings => settings.CopiesUsers ? "true" : "false"),
             Of("schemas", settings => settings.RegistryUrl ?? (settings.CopiesSchemas ? "true" : "false")),
             Of("paused", settings => settings.IsPaused ? "true" : "false"),
             Of("throttle_bytes_per_second", settings => $"{settings.ThrottleBytesPerSecond}"),

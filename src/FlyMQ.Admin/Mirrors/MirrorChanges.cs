@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
@@ -34,8 +32,8 @@ internal sealed class MirrorChanges(
     public async Task MakeAsync(Comparison comparison)
     {
         // The rules come first, so that those which deny are there when the records are.
-        await CopyAclsAsync(comparison.AddedAcls, comparison.RemovedAcls);
-        if (!comparison.LacksAcls && !HasFailed)
+        await CopyAclsAsync(comparison.Access.Acls);
+        if (!comparison.Access.LacksAcls && !HasFailed)
         {
             await CreateAsync(comparison.Topics);
         }
@@ -53,12 +51,8 @@ internal sealed class MirrorChanges(
             change => ConfigAuditEvents.Altered(Image, change, _origin),
             change => change.Resource.Name
         );
-        await ProposeEachAsync(
-            comparison.Quotas,
-            changes => new AlterClientQuotas(Guid.NewGuid(), [.. changes]),
-            change => QuotaAuditEvents.Altered(Image, change, _origin),
-            topicOf: _ => null
-        );
+        await CopyUsersAsync(comparison.Access.Users);
+        await CopyQuotasAsync(comparison.Access);
         foreach (var topic in comparison.Topics.Recreated)
         {
             await StopAsync(topic);
@@ -74,20 +68,60 @@ internal sealed class MirrorChanges(
             about: "the keys of a group"
         );
 
-    private async Task CopyAclsAsync(List<AclRule> added, List<AclRule> removed)
-    {
-        if (added.Count + removed.Count > 0)
-        {
-            var result = await _changes.ProposeAsync(
-                new CopyMirroredAcls(Guid.NewGuid(), mirror.Id, [.. added], [.. removed], backend.Parts.Work.AclBytes),
-                [
-                    .. AclChanges.EventsOf(removed, AclOperation.Delete, _origin, before: true, after: false),
-                    .. AclChanges.EventsOf(added, AclOperation.Create, _origin, before: false, after: true),
-                ],
-                cancellation
+    private Task CopyAclsAsync(CopyMirroredAcls? command) =>
+        command is null
+            ? Task.CompletedTask
+            : ProposeAsync(
+                command,
+                MirrorAudit.EventsOf(Image, command.Added, command.Removed, _origin),
+                "the access rules"
             );
-            Check((result.Error, result.Message), "the access rules", topic: null);
+
+    private async Task CopyUsersAsync(List<UserImage> users)
+    {
+        foreach (var some in users.Chunk(ItemsOfCommand))
+        {
+            var changes =
+                from user in some
+                let here = Image.UserOrNull(user.Name)
+                where
+                    here is null
+                    || (here.CopiedFrom == mirror.SourceClusterId && !CopyMirroredUsers.HaveSameKeys(here, user))
+                from mechanism in Enum.GetValues<ScramMechanism>()
+                where (user.CredentialOrNull(mechanism) ?? here?.CredentialOrNull(mechanism)) is not null
+                orderby user.CredentialOrNull(mechanism) is null
+                select new ScramChange(user.Name, mechanism, user.CredentialOrNull(mechanism));
+            var events = UserAuditEvents.Altered(Image, [.. changes], _origin);
+            await ProposeAsync(new CopyMirroredUsers(Guid.NewGuid(), mirror.Id, [.. some]), events, "the users");
         }
+    }
+
+    private async Task CopyQuotasAsync(AccessComparison access)
+    {
+        if (!access.Remembers)
+        {
+            await ProposeEachAsync(
+                access.Quotas,
+                changes => new AlterClientQuotas(Guid.NewGuid(), [.. changes]),
+                change => QuotaAuditEvents.Altered(Image, change, _origin),
+                topicOf: _ => null
+            );
+            return;
+        }
+
+        foreach (var some in access.Quotas.Chunk(ItemsOfCommand))
+        {
+            var events = some.Select(quota => CopyMirroredQuotas.Following(Image, mirror, quota))
+                .Where(quota => !quota.Values.IsEmpty)
+                .Select(quota => QuotaAuditEvents.Altered(Image, quota, _origin));
+            await ProposeAsync(new CopyMirroredQuotas(Guid.NewGuid(), mirror.Id, [.. some]), [.. events], "the quotas");
+        }
+    }
+
+    private async Task ProposeAsync(MetadataCommand command, List<AuditEvent> events, string about)
+    {
+        var result = await _changes.ProposeAsync(command, events, cancellation);
+        Check((result.Error, result.Message), about, topic: null);
     }
 
     private Task CreateAsync(TopicChanges changes)

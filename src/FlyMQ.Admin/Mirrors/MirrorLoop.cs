@@ -157,7 +157,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
             return 0;
         }
 
-        var comparison = await Comparison.OfAsync(source, mirror, image, Parts, findings, stopping);
+        var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
         var changes = new MirrorChanges(cluster.Backend, mirror, findings, stopping);
         await changes.MakeAsync(comparison);
         var partitions = source.Topics.Values.Sum(topic => (long)topic.Partitions.Count);

@@ -22,7 +22,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
     public async Task<MirrorPlan> PlanAsync(bool triesSchemas)
     {
         var (image, aborted) = (call.Image, call.Aborted);
-        var comparison = await Comparison.OfAsync(source, mirror, image, call.Parts, _findings, aborted);
+        var comparison = await Comparison.OfAsync(source, mirror, image, call.Cluster, _findings, aborted);
         var names = comparison.Topics.New.Select(topic => topic.Source.Name).ToHashSet();
         var records = await RecordsAsync(names);
         var sizes = await OptionalAsync(() => source.SizesAsync(names, aborted), "The bytes are not known.");
@@ -57,9 +57,13 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             topics,
             bytes,
             [.. groups.Select(group => group.Id)],
-            comparison.AddedAcls.Count,
-            comparison.Quotas.Count,
-            AccessRules.MissingUsers(users ?? [], comparison.AddedAcls, image),
+            comparison.Access.SourceAcls.Count,
+            comparison.Access.Quotas.Count,
+            [
+                .. AccessRules
+                    .MissingUsers(users ?? [], comparison.Access.SourceAcls, image)
+                    .Except(comparison.Access.Users.Select(user => user.Name)),
+            ],
             _findings.Problems,
             _findings.Notes,
             schemas,

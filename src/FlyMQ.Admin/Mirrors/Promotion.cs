@@ -100,6 +100,7 @@ internal sealed class Promotion
             Ends = HasSavepoints ? [.. _topics.Select(topic => KeyValuePair.Create(topic.Name, EndsOf(topic)))] : [],
             Kept = _withdrawal?.Kept,
             SavepointRevision = _withdrawal?.Revision ?? 0,
+            Rules = await AccessComparison.OfPromotionAsync(_call, _mirror, IsWhole ? null : _names, _warnings),
         };
         try
         {
@@ -108,7 +109,9 @@ internal sealed class Promotion
                 _mirror.Name,
                 _body.Force ? "ForcePromote" : "Promote",
                 command,
-                [new AuditChange("topics", null, IsWhole ? "<all>" : string.Join(',', _topics.Select(t => t.Name)))]
+                [new AuditChange("topics", null, IsWhole ? "<all>" : string.Join(',', _topics.Select(t => t.Name)))],
+                command.Rules?.Added,
+                command.Rules?.Removed
             );
             return [];
         }
@@ -240,7 +243,7 @@ internal sealed class Promotion
     /// <summary>The changes that the controller has yet to make.</summary>
     private async Task<List<MirrorFinding>> PendingAsync(SourceCluster source, Findings findings)
     {
-        var comparison = await Comparison.OfAsync(source, _mirror, _image, _call.Parts, findings, _call.Aborted);
+        var comparison = await Comparison.OfAsync(source, _mirror, _image, Cluster, findings, _call.Aborted);
         var (topics, pending) = (comparison.Topics, new Findings());
         var names = topics
             .New.Select(topic => topic.Source.Name)
@@ -256,11 +259,11 @@ internal sealed class Promotion
             );
         }
 
-        if (comparison.AddedAcls.Count + comparison.RemovedAcls.Count + comparison.Quotas.Count > 0)
+        if (!comparison.Access.IsEmpty)
         {
             pending.Problem(
                 "not_followed",
-                "The source's access rules or quotas have changed, and are not copied yet."
+                "The source's access rules, users or quotas have changed, and are not copied yet."
             );
         }
 

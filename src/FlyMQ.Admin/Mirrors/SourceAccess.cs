@@ -1,5 +1,10 @@
+using System.Collections.Immutable;
+using System.Text;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Security;
@@ -52,6 +57,32 @@ internal static class SourceAccess
         var answer = await source.AskAnyAsync(new DescribeClientQuotasRequest(), cancellation);
         RefusedException.ThrowIfError(answer.ErrorCode, "read the quotas, which needs DescribeConfigs on the cluster");
         return answer.Entries ?? [];
+    }
+
+    /// <summary>The users with their verifiers, which only a FlyMQ tells. See <see cref="ToldUsers"/>.</summary>
+    /// <param name="asker">The id of this cluster.</param>
+    public static async Task<ImmutableArray<UserImage>> VerifiersAsync(
+        this SourceCluster source,
+        string asker,
+        CancellationToken cancellation
+    )
+    {
+        var request = new DescribeUserScramCredentialsRequest { Users = [], Asker = Encoding.UTF8.GetBytes(asker) };
+        var answer = await source.AskAnyAsync(request, cancellation);
+        RefusedException.ThrowIfError(answer.ErrorCode, "copy the users, which needs Alter on the cluster");
+        try
+        {
+            return answer.Verifiers.Length > 0
+                ? ToldUsers.Read(answer.Verifiers)
+                : throw new RefusedException(
+                    Refusal.Unsupported,
+                    "Only a FlyMQ after 0.2.0 lets its users be copied. Mirror without --users, and create them here."
+                );
+        }
+        catch (MetadataFormatException error)
+        {
+            throw new IOException($"The source's users cannot be read: {error.Message}", error);
+        }
     }
 
     /// <summary>The users that have a password for SCRAM.</summary>

@@ -42,7 +42,8 @@ internal static class StatusRules
             SumOf(topics.Select(topic => topic.LagRecords)),
             MaxOf(topics.Select(topic => topic.LagSeconds)),
             Schemas: settings.CopiesSchemas,
-            SchemasFrom: settings.RegistryUrl
+            SchemasFrom: settings.RegistryUrl,
+            Users: settings.CopiesUsers
         );
         return new MirrorStatus(
             info,

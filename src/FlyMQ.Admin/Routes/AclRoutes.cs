@@ -2,6 +2,7 @@ using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 using Microsoft.AspNetCore.Builder;
@@ -73,7 +74,9 @@ internal static class AclRoutes
         }
 
         await call.CatchUpAsync();
-        var existing = creations.Select(AclMapping.RuleOf).Count(call.Image.Acls.Contains);
+        var existing = creations
+            .Select(AclMapping.RuleOf)
+            .Count(rule => call.Image.Acls.Contains(rule) && !AclOwners.IsCopied(call.Image, rule));
         foreach (
             var result in call.DryRun
                 ? []

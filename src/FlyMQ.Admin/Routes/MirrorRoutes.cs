@@ -71,7 +71,8 @@ internal static class MirrorRoutes
             body.Quotas,
             body.ThrottleBytesPerSecond,
             Schemas: body.Schemas,
-            SchemasFrom: body.SchemasFrom
+            SchemasFrom: body.SchemasFrom,
+            Users: body.Users
         );
         var settings = Changed(call, new MirrorSettings("", [], ""), change);
         var triesSchemas = body.Schemas != false && MetadataVersions.Of(image) >= MetadataVersions.MirroredSchemas;
@@ -176,7 +177,8 @@ internal static class MirrorRoutes
             mirror.Name,
             "Delete",
             command,
-            MirrorAudit.Differences(mirror.Settings, null)
+            MirrorAudit.Differences(mirror.Settings, null),
+            removedRules: AclOwners.EndingWith(image, mirror)
         );
         return call.Changed($"The mirror {mirror.Name}", "deleted");
     }
@@ -267,6 +269,14 @@ internal static class MirrorRoutes
             throw ApiException.Bad($"source.bootstrap has more than {MaxBootstrapLength} characters.");
         }
 
+        if (
+            change.Users == true
+            && MetadataVersions.Lacking(call.Image, MetadataVersions.MirroredAccess, "Copying users") is { } lacking
+        )
+        {
+            throw ApiException.Of(ErrorCode.PolicyViolation, "", lacking);
+        }
+
         if (change.Acls == true)
         {
             ApiException.ThrowIf(call.Parts.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, "");
@@ -286,6 +296,7 @@ internal static class MirrorRoutes
                 var groups => RequirePattern("groups", groups),
             },
             CopiesAcls = change.Acls ?? settings.CopiesAcls,
+            CopiesUsers = change.Users ?? settings.CopiesUsers,
             CopiesQuotas = change.Quotas ?? settings.CopiesQuotas,
             IsPaused = change.Paused ?? settings.IsPaused,
             ThrottleBytesPerSecond = change.ThrottleBytesPerSecond ?? settings.ThrottleBytesPerSecond,

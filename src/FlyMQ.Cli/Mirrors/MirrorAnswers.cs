@@ -79,6 +79,7 @@ internal static class MirrorAnswers
             : mirror.SchemasFrom is { } url ? $"schemas of {url}"
             : "schemas",
             mirror.Acls ? "access rules" : null,
+            mirror.Users ? "users" : null,
             mirror.Quotas ? "quotas" : null,
         ];
         var report = new Report()

@@ -30,6 +30,7 @@ internal static class MirrorCommands
         Throttle = Inputs.Text("--throttle", "bytes", "The most that is copied in a second, such as 50MiB; or none.");
 
     private static readonly Option<bool> Acls = Inputs.Flag("--acls", "Copies the source's access rules too."),
+        Users = Inputs.Flag("--users", "Copies the users of a FlyMQ too, with their passwords."),
         Quotas = Inputs.Flag("--quotas", "Copies the source's quotas too.");
 
     public static Command Create() =>
@@ -59,7 +60,19 @@ internal static class MirrorCommands
         return new(
             "create",
             "Begins to copy topics, their configurations, schemas and groups' offsets. --dry-run is the check before a move.",
-            [name, From, Properties, Topics, Groups, Acls, Quotas, .. SchemaOptions.All, Throttle, Inputs.DryRun],
+            [
+                name,
+                From,
+                Properties,
+                Topics,
+                Groups,
+                Acls,
+                Users,
+                Quotas,
+                .. SchemaOptions.All,
+                Throttle,
+                Inputs.DryRun,
+            ],
             async run =>
             {
                 var body = new CreateMirror(
@@ -70,6 +83,7 @@ internal static class MirrorCommands
                     run.Get(Acls),
                     run.Get(Quotas),
                     Rates.Of(run, Throttle) ?? 0,
+                    Users: run.Get(Users),
                     Schemas: Either(run, SchemaOptions.On, SchemaOptions.Off),
                     SchemasFrom: await SchemaOptions.RegistryAsync(run)
                 );
@@ -122,6 +136,7 @@ internal static class MirrorCommands
     private static ApiCommand Update()
     {
         var noAcls = Inputs.Flag("--no-acls", "Copies no more access rules.");
+        var noUsers = Inputs.Flag("--no-users", "Copies no more users.");
         var noQuotas = Inputs.Flag("--no-quotas", "Copies no more quotas.");
         return new(
             "update",
@@ -134,6 +149,8 @@ internal static class MirrorCommands
                 Groups,
                 Acls,
                 noAcls,
+                Users,
+                noUsers,
                 Quotas,
                 noQuotas,
                 .. SchemaOptions.All,
@@ -148,6 +165,7 @@ internal static class MirrorCommands
                     Acls: Either(run, Acls, noAcls),
                     Quotas: Either(run, Quotas, noQuotas),
                     ThrottleBytesPerSecond: run.Get(Throttle) is null ? null : Rates.Of(run, Throttle) ?? 0,
+                    Users: Either(run, Users, noUsers),
                     Schemas: Either(run, SchemaOptions.On, SchemaOptions.Off),
                     SchemasFrom: await SchemaOptions.RegistryAsync(run)
                 );

@@ -51,6 +51,7 @@ internal sealed record MirrorRegistry(
 /// <param name="Topics">A regular expression that a topic's whole name must match. Internal topics never do.</param>
 /// <param name="Groups">The same for the groups whose offsets follow. Empty for none.</param>
 /// <param name="Acls">Whether the source's access rules are copied.</param>
+/// <param name="Users">Whether the users of a FlyMQ are copied with their passwords. It needs Alter on that cluster.</param>
 /// <param name="Quotas">Whether the source's quotas are copied.</param>
 /// <param name="ThrottleBytesPerSecond">0 for no limit.</param>
 /// <param name="Schemas">Whether schemas are copied. Null: if the source is a FlyMQ that tells them, or a registry is named.</param>
@@ -65,7 +66,8 @@ internal sealed record CreateMirror(
     bool Quotas = false,
     long ThrottleBytesPerSecond = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Schemas = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Users = false
 );
 
 /// <summary>Changes a mirror. What is null stays as it is.</summary>
@@ -86,7 +88,8 @@ internal sealed record ChangeMirror(
     bool? Paused = null,
     IReadOnlyList<string>? Retry = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Schemas = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Users = null
 );
 
 /// <summary>What a new mirror copies.</summary>
@@ -94,7 +97,7 @@ internal sealed record ChangeMirror(
 /// <param name="Groups">The groups whose offsets follow.</param>
 /// <param name="Acls">The access rules that are copied.</param>
 /// <param name="Quotas">The entities whose quotas are copied.</param>
-/// <param name="Users">The source's users that this cluster lacks. Their passwords cannot be copied.</param>
+/// <param name="Users">The source's users that this cluster lacks, and that are not copied.</param>
 /// <param name="Problems">What is in the way, such as a missing right. Only a dry run answers with a topic that exists.</param>
 /// <param name="Notes">What is left out, and what FlyMQ does differently.</param>
 /// <param name="Schemas">The number of the source's schemas. Null if they do not follow.</param>
@@ -155,7 +158,8 @@ internal sealed record MirrorInfo(
     long? LagRecords,
     double? LagSeconds,
     bool Schemas = false,
-    string? SchemasFrom = null
+    string? SchemasFrom = null,
+    bool Users = false
 );
 
 /// <param name="Finished">The topics that were promoted or deleted here. This mirror does not copy them again.</param>

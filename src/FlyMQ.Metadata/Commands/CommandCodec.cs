@@ -101,6 +101,8 @@ public static class CommandCodec
             (CommandType.PromoteMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => PromoteMirroredTopics.Read(head.Id, ref r)),
             (CommandType.ReportMirroredPartitions, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReportMirroredPartitions.Read(head.Id, ref r)),
             (CommandType.CopyMirroredAcls, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredAcls.Read(head.Id, ref r)),
+            (CommandType.CopyMirroredUsers, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredUsers.Read(head.Id, ref r)),
+            (CommandType.CopyMirroredQuotas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredQuotas.Read(head.Id, ref r)),
             (CommandType.RetryMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RetryMirroredTopics.Read(head.Id, ref r)),
             (CommandType.SaveMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => SaveMirroredTopics.Read(head.Id, ref r)),
             (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),

@@ -58,5 +58,7 @@ internal enum CommandType
     CloseTopics = 88,
     CopyMirroredSchemas = 91,
     ReserveSchemaIds = 92,
+    CopyMirroredUsers = 95,
+    CopyMirroredQuotas = 96,
     SaveMirroredTopics = 100,
 }

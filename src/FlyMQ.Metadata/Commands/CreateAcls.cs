@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata.Commands;
@@ -20,6 +21,12 @@ public sealed record CreateAcls(Guid Id, ImmutableArray<AclRule> Rules, long Max
     internal static CreateAcls Read(Guid id, ref MetadataReader reader) => new(id, reader.List(Structures.ReadAcl), reader.Int());
 
     internal override CommandResult Apply(ImageEdit edit)
+    {
+        AclOwners.CreatedHere(edit, Rules);
+        return Add(edit);
+    }
+
+    internal CommandResult Add(ImageEdit edit)
     {
         foreach (var rule in Rules)
         {

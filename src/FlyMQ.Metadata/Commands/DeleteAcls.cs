@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Metadata.Commands;
 
@@ -17,6 +18,7 @@ public sealed record DeleteAcls(Guid Id, ImmutableArray<AclRule> Rules) : Metada
 
     internal override CommandResult Apply(ImageEdit edit)
     {
+        AclOwners.DeletedHere(edit, Rules);
         foreach (var rule in Rules)
         {
             edit.Remove(rule);

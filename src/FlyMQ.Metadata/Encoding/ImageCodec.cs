@@ -78,12 +78,13 @@ public static class ImageCodec
                     w.Double(v.Value);
                 });
             });
+            var hasMirrors = !i.Mirrors.IsEmpty || !i.LeftAcls.IsEmpty;
             // Nodes compare these bytes, and one of an earlier release writes nothing here.
             if (!ReferenceEquals(i.Schemas, SchemaImage.Empty))
             {
                 w.Struct(i.Schemas, SchemaCodec.Write);
             }
-            else if (i.Tiers is not null || !i.Mirrors.IsEmpty)
+            else if (i.Tiers is not null || hasMirrors)
             {
                 w.Struct(i.Schemas, static (_, _) => { });
             }
@@ -92,14 +93,23 @@ public static class ImageCodec
             {
                 w.Struct(tiers, TierCodec.Write);
             }
-            else if (!i.Mirrors.IsEmpty)
+            else if (hasMirrors)
             {
                 w.Struct(i, static (_, _) => { });
             }
 
-            if (!i.Mirrors.IsEmpty)
+            if (hasMirrors)
             {
                 w.List([.. i.Mirrors.Values], MirrorCodec.Write);
+            }
+
+            if (!i.LeftAcls.IsEmpty)
+            {
+                w.List(i.LeftAcls, static (w, left) =>
+                {
+                    w.Struct(left.Key, Structures.Acl);
+                    w.Text(left.Value);
+                });
             }
         });
     }
@@ -169,6 +179,7 @@ public static class ImageCodec
                 ConfigBytes = image.ConfigBytes + quotas.Sum(q => ImageLimits.SizeOf(q.Key, q.Value)),
             };
             var mirrors = r.List(MirrorCodec.ReadMirror);
+            image = image with { LeftAcls = image.LeftAcls.SetItems(r.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Struct(Structures.ReadAcl), r.Text()))) };
             return mirrors.IsEmpty ? image : image with
             {
                 Mirrors = mirrors.ToImmutableSortedDictionary(m => m.Name, m => m, StringComparer.Ordinal),
@@ -177,7 +188,7 @@ public static class ImageCodec
         });
     }
 
-    private static ImmutableSortedDictionary<string, double> ReadQuotas(ref MetadataReader reader) =>
+    internal static ImmutableSortedDictionary<string, double> ReadQuotas(ref MetadataReader reader) =>
         reader.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Text(), r.Double())).ToImmutableSortedDictionary(StringComparer.Ordinal);
 
     private static ClusterImage WithTopics(ClusterImage image, ImmutableArray<TopicImage> topics) => image with

@@ -158,13 +158,18 @@ internal static class Structures
     {
         writer.Text(user.Name);
         writer.List(user.Credentials, Credential);
-        if (user.CreatedAt != 0)
+        if (user.CreatedAt != 0 || user.CopiedFrom is not null)
         {
             writer.Int(user.CreatedAt);
         }
+
+        if (user.CopiedFrom is not null)
+        {
+            writer.Text(user.CopiedFrom);
+        }
     }
 
-    public static UserImage ReadUser(ref MetadataReader reader) => new(reader.Text(), reader.List(ReadCredential)) { CreatedAt = reader.Int() };
+    public static UserImage ReadUser(ref MetadataReader reader) => new(reader.Text(), reader.List(ReadCredential)) { CreatedAt = reader.Int(), CopiedFrom = reader.TextOrNull() };
 
     public static void Credential(MetadataWriter writer, ScramCredential credential)
     {

@@ -16,11 +16,16 @@ internal static class MirrorCodec
         writer.Bool(settings.CopiesQuotas);
         writer.Bool(settings.IsPaused);
         writer.Int(settings.ThrottleBytesPerSecond);
-        if (settings.CopiesSchemas)
+        if (settings.CopiesSchemas || settings.CopiesUsers)
         {
             writer.Bool(settings.CopiesSchemas);
             writer.Text(settings.RegistryUrl);
             writer.Bytes(settings.SealedRegistry.AsSpan());
+        }
+
+        if (settings.CopiesUsers)
+        {
+            writer.Bool(true);
         }
     }
 
@@ -35,6 +40,7 @@ internal static class MirrorCodec
             CopiesSchemas = reader.Bool(),
             RegistryUrl = reader.TextOrNull(),
             SealedRegistry = reader.Bytes(),
+            CopiesUsers = reader.Bool(),
         };
 
     public static void Write(MetadataWriter writer, MirrorImage mirror)
@@ -51,19 +57,24 @@ internal static class MirrorCodec
             w.Text(ended.Key);
             w.Int((int)ended.Value);
         });
-        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty)
+        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
         {
             writer.List(mirror.Acls, Structures.Acl);
         }
 
-        if (!mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty)
+        if (!mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
         {
             writer.List(mirror.Promoted, PromotedTopic.Write);
         }
 
-        if (!mirror.Subjects.IsEmpty)
+        if (!mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
         {
             writer.List(mirror.Subjects, static (w, name) => w.Text(name));
+        }
+
+        if (!mirror.Access.IsEmpty)
+        {
+            writer.Struct(mirror.Access, MirroredAccess.Write);
         }
     }
 
@@ -81,6 +92,7 @@ internal static class MirrorCodec
             Subjects = reader
                 .List(static (ref MetadataReader r) => r.Text())
                 .ToImmutableSortedSet(StringComparer.Ordinal),
+            Access = reader.AtEnd ? MirroredAccess.None : reader.Struct(MirroredAccess.Read),
         };
 
     public static void Write(MetadataWriter writer, MirroredTopic topic)

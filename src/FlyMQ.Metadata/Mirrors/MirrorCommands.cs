@@ -99,7 +99,15 @@ internal sealed record UpdateMirror(Guid Id, Guid MirrorId, long Revision, Mirro
         if (refusal is null)
         {
             var subjects = Settings.CopiesSchemas ? mirror.Subjects : mirror.Subjects.Clear();
-            edit.Put(mirror with { Settings = Settings, Revision = Revision + 1, Subjects = subjects });
+            edit.Put(
+                mirror with
+                {
+                    Settings = Settings,
+                    Revision = Revision + 1,
+                    Subjects = subjects,
+                    Access = mirror.Access.Under(Settings),
+                }
+            );
         }
 
         return refusal ?? CommandResult.Ok;
@@ -127,6 +135,7 @@ internal sealed record DeleteMirror(Guid Id, Guid MirrorId) : MirrorCommand(Id, 
             );
         }
 
+        AclOwners.EndWithMirror(edit, mirror);
         edit.Remove(mirror);
         return CommandResult.Ok;
     }

@@ -25,7 +25,7 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     public ImmutableSortedDictionary<string, MirrorEnd> Ended { get; init; } =
         ImmutableSortedDictionary.Create<string, MirrorEnd>(StringComparer.Ordinal);
 
-    /// <summary>The access rules that it has created. Only these go when the source no longer has them.</summary>
+    /// <summary>The access rules that it has created. One that is not in force was deleted here, and stays away.</summary>
     public ImmutableSortedSet<AclRule> Acls { get; init; } = [];
 
     /// <summary>Where the copies of promoted topics have ended, by name. The source should get no further.</summary>
@@ -36,10 +36,13 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
     public ImmutableSortedSet<string> Subjects { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
+    public MirroredAccess Access { get; init; } = MirroredAccess.None;
+
     /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
     public long Bytes =>
         Overhead
         + Settings.Bytes
+        + Access.Bytes
         + Subjects.Sum(name => BytesOfSubject + (sizeof(char) * (long)name.Length))
         + ((long)Ended.Count * BytesOfEndedTopic)
         + Promoted.Values.Sum(topic => topic.Bytes);
@@ -62,6 +65,8 @@ internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> Sea
     public bool CopiesAcls { get; init; }
 
     public bool CopiesQuotas { get; init; }
+
+    public bool CopiesUsers { get; init; }
 
     public bool CopiesSchemas { get; init; }
 

@@ -41,6 +41,9 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
     /// <summary>The savepoint that <see cref="Kept"/> was decided on. INVALID_UPDATE_VERSION if it has moved.</summary>
     public long SavepointRevision { get; init; }
 
+    /// <summary>Puts the patterns of the source's rules in force. It needs <see cref="MetadataVersions.MirroredAccess"/>.</summary>
+    public CopyMirroredAcls? Rules { get; init; }
+
     internal override CommandType Type => CommandType.PromoteMirroredTopics;
 
     internal override void Write(MetadataWriter writer)
@@ -48,12 +51,14 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
         writer.Uuid(MirrorId);
         MirrorCodec.WriteIds(writer, TopicIds);
         writer.Bool(IsWhole);
-        if (!Ends.IsEmpty || Kept is not null)
+        if (!Ends.IsEmpty || Kept is not null || Rules is not null)
         {
             writer.List(Ends, PromotedTopic.Write);
             MirrorSavepoint.WriteKept(writer, Kept);
             writer.Int(SavepointRevision);
         }
+
+        Rules?.Write(writer);
     }
 
     internal static PromoteMirroredTopics Read(Guid id, ref MetadataReader reader) =>
@@ -62,6 +67,7 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
             Ends = reader.List(PromotedTopic.Read),
             Kept = MirrorSavepoint.ReadKept(ref reader),
             SavepointRevision = reader.Int(),
+            Rules = reader.AtEnd ? null : CopyMirroredAcls.Read(id, ref reader),
         };
 
     protected override CommandResult Apply(ImageEdit edit, MirrorImage mirror)
@@ -71,6 +77,12 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
             return new CommandResult(ErrorCode.InvalidUpdateVersion, "The mirror's savepoint has moved meanwhile.");
         }
 
+        if (!mirror.IsPromoted && Rules?.Apply(edit) is { IsOk: false } refusal)
+        {
+            return refusal;
+        }
+
+        mirror = edit.Image.Mirrors[mirror.Name];
         var promoted = TopicIds.ToHashSet();
         foreach (var id in mirror.TopicIds)
         {

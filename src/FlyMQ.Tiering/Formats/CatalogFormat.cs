@@ -45,6 +45,7 @@ internal static class CatalogFormat
         || !ReferenceEquals(written.Tiers?.Trash, image.Tiers?.Trash)
         || !ReferenceEquals(written.Tiers?.Inherited, image.Tiers?.Inherited)
         || !ReferenceEquals(written.Configs, image.Configs)
+        || !ReferenceEquals(written.LeftAcls, image.LeftAcls)
         || !ReferenceEquals(written.Mirrors, image.Mirrors)
         || !ReferenceEquals(written.Users, image.Users)
         || !ReferenceEquals(written.Acls, image.Acls)

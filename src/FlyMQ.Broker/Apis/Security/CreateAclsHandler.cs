@@ -4,6 +4,7 @@ using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Acls;
@@ -51,8 +52,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
         }
 
         List<(AclRule Rule, Result Result)> asks = [.. request.Creations.Select(c => Judge(AclMapping.RuleOf(c)))];
-        var existing = metadata.Image.Acls;
-        var valid = asks.Where(a => a.Result.ErrorCode == ErrorCode.None).ToLookup(a => existing.Contains(a.Rule));
+        var valid = asks.Where(a => a.Result.ErrorCode == ErrorCode.None).ToLookup(a => IsOwn(a.Rule));
         var (missing, present) = (valid[false], valid[true]);
         List<AclRule> created = [.. missing.Select(a => a.Rule).Distinct()];
         if (created.Count > 0)
@@ -66,6 +66,9 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
         await authorizer.CatchUpAsync().ConfigureAwait(false);
         return new CreateAclsResponse { Results = [.. asks.Select(a => a.Result)] };
     }
+
+    // A rule that a mirror has copied is created again, so that its source can no longer revoke it.
+    private bool IsOwn(AclRule rule) => metadata.Image.Acls.Contains(rule) && !AclOwners.IsCopied(metadata.Image, rule);
 
     private static void Answer(IEnumerable<(AclRule Rule, Result Result)> asks, ErrorCode error, string? message)
     {

@@ -1,10 +1,14 @@
 namespace FlyMQ.Protocol.Messages.Security;
 
-/// <summary>Which SCRAM mechanisms users have, never the secrets (KIP-554). Null users mean all.</summary>
+/// <summary>Which SCRAM mechanisms users have (KIP-554). Null users mean all.</summary>
 [ApiRequest(ApiKey.DescribeUserScramCredentials, 0, 0, FlexibleSince = 0)]
 public sealed partial class DescribeUserScramCredentialsRequest
 {
     public List<UserName>? Users { get; set; }
+
+    /// <summary>FlyMQ's own: a mirror asks for the users' verifiers with the id of its cluster. Kafka skips it.</summary>
+    [Tag(10_000)]
+    public byte[] Asker { get; set; } = [];
 
     public sealed partial class UserName
     {
@@ -22,6 +26,10 @@ public sealed partial class DescribeUserScramCredentialsResponse
     public string? ErrorMessage { get; set; }
 
     public List<DescribeUserScramCredentialsResult> Results { get; set; } = [];
+
+    /// <summary>FlyMQ's own: the answer to <see cref="DescribeUserScramCredentialsRequest.Asker"/>.</summary>
+    [Tag(10_000)]
+    public byte[] Verifiers { get; set; } = [];
 
     public sealed partial class DescribeUserScramCredentialsResult
     {

@@ -1,8 +1,10 @@
 using FlyMQ.Admin.Mirrors;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Metadata.Quotas;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 
@@ -21,41 +23,6 @@ public sealed class AccessRulesTests
     );
 
     [Fact]
-    public void A_rule_follows_no_more_once_all_its_topics_are_promoted()
-    {
-        var isSettled = AccessRules.Settled(promoted: ["orders.eu", "payments"], copied: ["orders.us"]);
-        AclRule[] rules =
-        [
-            Read,
-            Read with
-            {
-                ResourceName = "orders.e",
-            },
-            Read with
-            {
-                ResourceName = "future",
-            },
-            Read with
-            {
-                ResourceName = "pay",
-                ResourceType = AclResourceType.Group,
-            },
-            Read with
-            {
-                ResourceName = "*",
-                Pattern = AclPatternType.Literal,
-            },
-            Read with
-            {
-                ResourceName = "payments",
-                Pattern = AclPatternType.Literal,
-            },
-        ];
-
-        Assert.Equal(["orders.e", "payments"], rules.Where(isSettled).Select(rule => rule.ResourceName));
-    }
-
-    [Fact]
     public void Rules_are_copied_as_they_are_but_for_those_about_the_cluster()
     {
         var ofCluster = new AclRule(
@@ -71,8 +38,6 @@ public sealed class AccessRulesTests
 
         var copied = AccessRules.Acls(
             [Read, ofGroup, ofCluster, ofCluster with { Permission = AclPermission.Allow }],
-            ["orders"],
-            ["payments"],
             findings
         );
 
@@ -92,7 +57,7 @@ public sealed class AccessRulesTests
             new Findings()
         );
 
-        Assert.Equal([ofGroup, Read], AccessRules.Acls([Read, ofGroup], ["orders"], [], findings)!.Order());
+        Assert.Equal([ofGroup, Read], AccessRules.Acls([Read, ofGroup], findings)!.Order());
         Assert.Equal("acls_unmatched", Assert.Single(findings.Notes).Reason);
     }
 
@@ -102,12 +67,7 @@ public sealed class AccessRulesTests
         var findings = new Findings();
 
         Assert.Null(
-            AccessRules.Acls(
-                [Read, Read with { Host = "10.0.0.0/99", Permission = AclPermission.Deny }],
-                ["orders"],
-                [],
-                findings
-            )
+            AccessRules.Acls([Read, Read with { Host = "10.0.0.0/99", Permission = AclPermission.Deny }], findings)
         );
         Assert.Equal("acls_refused", Assert.Single(findings.Problems).Reason);
     }
@@ -115,7 +75,7 @@ public sealed class AccessRulesTests
     [Fact]
     public void Mirrored_topics_get_the_sources_rights_and_no_other_topic_gets_more()
     {
-        string[] names = ["a", "ab", "abc", "b", "ba", "c"];
+        string[] names = ["a", "ab", "abc", "abd", "b", "ba", "c"];
         for (var seed = 0; seed < 500; seed++)
         {
             var random = new Random(seed);
@@ -134,18 +94,81 @@ public sealed class AccessRulesTests
             ];
             var kinds = names.ToLookup(_ => random.GetItems(["mirrored", "own", "future"], 1)[0]);
 
-            var copied = AccessRules.Acls(source, [.. kinds["mirrored"]], [.. kinds["own"]], new Findings())!;
+            var site = new MirroredImage();
+            kinds["mirrored"].ToList().ForEach(topic => site.WithMirrored(topic));
+            kinds["own"].ToList().ForEach(topic => site.WithOwn(topic));
 
-            var (there, here) = (AclIndex.Compile([.. source]), AclIndex.Compile([.. copied]));
-            Assert.True(kinds["mirrored"].All(topic => MayRead(there, topic) == MayRead(here, topic)), $"seed {seed}");
-            Assert.True(kinds["own"].All(topic => !here.HasRuleFor(AclResourceType.Topic, topic)), $"seed {seed}");
-            Assert.True(kinds["future"].All(topic => MayRead(there, topic) || !MayRead(here, topic)), $"seed {seed}");
+            var (there, before, after) = (
+                AclIndex.Compile([.. source]),
+                Follow(isPromotion: false),
+                Follow(isPromotion: true)
+            );
+
+            Assert.All([before, after], here =>
+            {
+                Assert.True(
+                    kinds["mirrored"].All(topic => MayRead(there, topic) == MayRead(here, topic)),
+                    $"seed {seed}"
+                );
+                Assert.True(kinds["own"].All(topic => !here.HasRuleFor(AclResourceType.Topic, topic)), $"seed {seed}");
+            });
+            Assert.True(kinds["future"].All(topic => !before.HasRuleFor(AclResourceType.Topic, topic)), $"seed {seed}");
+            Assert.True(kinds["future"].All(topic => MayRead(there, topic) || !MayRead(after, topic)), $"seed {seed}");
+            Assert.True(
+                kinds["own"].Any() || names.All(topic => MayRead(there, topic) == MayRead(after, topic)),
+                $"seed {seed}"
+            );
+
+            AclIndex Follow(bool isPromotion)
+            {
+                var scope = new RuleScope(site.Image, site.Mirror, new(site.Image, site.Mirror, [], [], []));
+                var (added, removed) = scope.ChangesTo([
+                    .. scope.Wanted(source, isPromotion ? _ => true : scope.HoldsNow),
+                ]);
+                site.Apply(
+                    new CopyMirroredAcls(Guid.NewGuid(), site.Mirror.Id, [.. added], [.. removed], AclLimits.Bytes)
+                );
+                return AclIndex.Compile(site.Image.Acls);
+            }
         }
 
         static bool MayRead(AclIndex rules, string topic) =>
             rules
                 .Allowed(Principal.Parse("User:anna"), System.Net.IPAddress.Loopback, AclResourceType.Topic, topic)
                 .Contains(AclOperation.Read);
+    }
+
+    [Fact]
+    public void A_snapshot_has_what_mirrors_remember_and_have_left()
+    {
+        var (here, entity) = (new MirroredImage(), new QuotaEntity("anna", null, null));
+        var (id, anna) = (here.Mirror.Id, new UserImage("anna", [new(ScramMechanism.Sha256, 4096, [1], [2], [3])]));
+        var settings = here.Mirror.Settings with { CopiesUsers = true, CopiesQuotas = true };
+        Apply(new UpdateMirror(Guid.NewGuid(), id, 0, settings));
+        Apply(new CopyMirroredUsers(Guid.NewGuid(), id, [anna]));
+        Apply(new CopyMirroredQuotas(Guid.NewGuid(), id, [new(entity, [("producer_byte_rate", 5)])]));
+        Apply(new CopyMirroredAcls(Guid.NewGuid(), id, [], [], 0) { Source = new(0, [Read], []) });
+        var access = Reopened().Mirrors["old"].Access;
+        Assert.Equal(
+            (Read, "anna", 5),
+            (access.Rules.Single(), access.Users.Single(), access.Quotas[entity].Single().Value)
+        );
+
+        Apply(
+            new PromoteMirroredTopics(Guid.NewGuid(), id, [], IsWhole: true)
+            {
+                Rules = new(Guid.Empty, id, [Read], [], AclLimits.Bytes),
+            }
+        );
+        Apply(new DeleteMirror(Guid.NewGuid(), id));
+
+        Assert.Equal([new(Read, "source")], Reopened().LeftAcls.ToList());
+        Assert.Equal(("source", here.Image.ConfigBytes), (Reopened().Users["anna"].CopiedFrom, Reopened().ConfigBytes));
+
+        void Apply(MetadataCommand command) =>
+            Assert.True(here.Apply(CommandCodec.Decode(CommandCodec.Encode(command))).IsOk);
+
+        ClusterImage Reopened() => ImageCodec.Decode(ImageCodec.Encode(here.Image).Span);
     }
 
     [Fact]

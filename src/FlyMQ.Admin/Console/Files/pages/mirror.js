@@ -110,7 +110,10 @@ function settings({ mirror, groups, checked_seconds_ago: age }) {
     ['Topic pattern', visible(mirror.topics)],
     ['Group pattern', visible(mirror.groups)],
     ['Groups', visible(groups.slice(0, MAX_LINES).join(', ')) + more],
-    ['Also copies', [mirror.acls && 'access rules', mirror.quotas && 'quotas'].filter(Boolean).join(', ')],
+    [
+      'Also copies',
+      [mirror.acls && 'access rules', mirror.users && 'users', mirror.quotas && 'quotas'].filter(Boolean).join(', '),
+    ],
     ['Throttle', mirror.throttle_bytes_per_second > 0 && `${bytes(mirror.throttle_bytes_per_second)}/s`],
     ['Last check', age === null ? !['paused', 'promoted'].includes(mirror.state) && 'Not yet' : `${seconds(age)} ago`],
   ]);

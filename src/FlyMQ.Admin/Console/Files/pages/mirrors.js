@@ -13,6 +13,7 @@ import { count, seconds, visible } from '../lib/format.js';
  * @property {string} topics
  * @property {string} groups
  * @property {boolean} acls
+ * @property {boolean} users
  * @property {boolean} quotas
  * @property {number} throttle_bytes_per_second
  * @property {number} mirrored_topics
