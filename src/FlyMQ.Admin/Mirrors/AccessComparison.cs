@@ -1,5 +1,6 @@
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
@@ -60,6 +61,17 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
             warnings.Note(
                 "acls_unchecked",
                 $"The source's rules may cover groups and transactional ids of node {missing[0]}, which does not answer."
+            );
+        }
+
+        if (
+            source.Any(rule => rule.ResourceType == AclResourceType.TransactionalId)
+            && !call.May(AclOperation.Describe, Resource.TransactionalId(AclRule.Wildcard))
+        )
+        {
+            warnings.Note(
+                "acls_unchecked",
+                "The source's rules may cover transactional ids of this cluster that you may not describe."
             );
         }
 
