@@ -36,6 +36,15 @@ public sealed class KafkaConnection(Stream stream, string clientId, int maxAnswe
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
+        // A broker refuses a greeting that is too new in version 0 (KIP-511). The error follows the correlation id.
+        if (
+            TRequest.Api.Key == ApiKey.ApiVersions
+            && answer.Span is [_, _, _, _, 0, (byte)ErrorCode.UnsupportedVersion, ..]
+        )
+        {
+            version = 0;
+        }
+
         return Frame.ReadResponse<TResponse>(new ReadOnlySequence<byte>(answer), version, out _);
 
         ValueTask<Memory<byte>> NewMemory(int size, CancellationToken _) =>

@@ -9,6 +9,8 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
 {
     private const string Sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n",
         Jaas = Sasl + "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required ",
+        OAuth = Sasl + "sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=https://login.test/token\n",
+        Bearer = "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required ",
         Tls = "security.protocol=SSL\n",
         StoreOpens = $"\nssl.keystore.password={ToolStores.StorePassword}",
         TrustOpens = $"\nssl.truststore.password={ToolStores.StorePassword}",
@@ -79,7 +81,20 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
     [Theory]
     [InlineData("security.protocol=SASL_SSL", "line 1: security.protocol needs sasl.mechanism")]
     [InlineData(Sasl + "sasl.mechanism=GSSAPI", "line 3: sasl.mechanism is GSSAPI, which is not supported")]
-    [InlineData(Sasl + "sasl.mechanism=OAUTHBEARER", "OAUTHBEARER, which is not supported")]
+    [InlineData(Sasl + "sasl.mechanism=OAUTHBEARER", "needs sasl.oauthbearer.token.endpoint.url")]
+    [InlineData(OAuth + Bearer + "clientSecret=secret;", "needs a client's id")]
+    [InlineData(OAuth + "sasl.oauthbearer.token.endpoint.url=file:///secret", "is no address with https://")]
+    [InlineData(
+        OAuth + "sasl.login.callback.handler.class=aws.IAMOAuthBearerLoginCallbackHandler",
+        "handler.class is not supported"
+    )]
+    [InlineData(OAuth + "sasl.oauthbearer.assertion.file=secret", "assertion.file is not supported")]
+    [InlineData(OAuth + "sasl.oauthbearer.method=default", "Accepted, without quotes or a comment: oidc")]
+    [InlineData(OAuth + "sasl.oauthbearer.extensions=secret", "is not of the form name=value")]
+    [InlineData(
+        OAuth + "sasl.jaas.config=PlainLoginModule required password=secret;",
+        "Accepted: OAuthBearerLoginModule"
+    )]
     [InlineData(Sasl + "sasl.mechanism=AWS_MSK_IAM", "AWS_MSK_IAM, which is not supported")]
     [InlineData(Sasl + "sasl.mechanism=PLAIN\\\nsasl.password=secret", "sasl.mechanism is not supported")]
     [InlineData(Sasl + "sasl.password=secret", "needs sasl.jaas.config, or sasl.username and sasl.password")]
@@ -183,6 +198,70 @@ public sealed class ClientPropertiesTests(ToolStores stores) : IClassFixture<Too
                 AssertRefused(Tls + "ssl.truststore.location=cut", "line 2: ssl.truststore.location");
             }
         }
+    }
+
+    [Fact]
+    [Trait("long", "mirrors")]
+    public void A_key_of_PKCS12_may_have_its_own_password()
+    {
+        stores.NeedKeytool();
+        const string Store = "ssl.keystore.location=rsa-own.p12";
+        AssertShows(Store + StoreOpens + KeyOpens, "rsa");
+        AssertShows("ssl.keystore.location=ec-own.p12" + StoreOpens + KeyOpens, "ec");
+        AssertRefused(Tls + Store + StoreOpens, "needs ssl.key.password");
+        AssertRefused(Tls + Store + StoreOpens + "\nssl.key.password=secret", "ssl.key.password does not open");
+        AssertRefused(Tls + Store + KeyOpens + "\nssl.keystore.password=secret", "ssl.keystore.password does not open");
+    }
+
+    [Theory]
+    [InlineData(
+        OAuth
+            + "sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler\n"
+            + Bearer
+            + "clientId='anna' clientSecret='a+b' scope='read write' extension_logicalCluster='lkc-1' extension_pool='p';",
+        "a+b"
+    )]
+    [InlineData(
+        OAuth
+            + "sasl.oauthbearer.client.credentials.client.id=anna\nsasl.oauthbearer.client.credentials.client.secret=a+b\n"
+            + "sasl.oauthbearer.scope=read write\nsasl.oauthbearer.header.urlencode=true\n"
+            + Bearer
+            + "clientId=other extension_logicalCluster='lkc-1' extension_pool='p';",
+        "a%2Bb"
+    )]
+    [InlineData(
+        OAuth
+            + "sasl.oauthbearer.method=OIDC\nsasl.oauthbearer.client.id=anna\nsasl.oauthbearer.client.secret=a\\tb\n"
+            + "sasl.oauthbearer.scope=read%20write\nsasl.oauthbearer.extensions=logicalCluster=lkc-1, pool=p",
+        "a\\tb"
+    )]
+    public void Client_credentials_are_read_as_their_client_sends_them(string text, string secret)
+    {
+        var file = Write(text);
+        var sasl = SourceSettings.Of("kafka:9092", file).Sasl!;
+
+        Assert.Equal(("OAUTHBEARER", "anna", secret), (sasl.Mechanism, sasl.User, sasl.Password));
+        Assert.Equal(
+            new MirrorTokens("https://login.test/token", "read write"),
+            sasl.Tokens! with
+            {
+                Extensions = null,
+            }
+        );
+        Assert.Equal(
+            new Dictionary<string, string> { ["logicalCluster"] = "lkc-1", ["pool"] = "p" },
+            sasl.Tokens.Extensions
+        );
+        Assert.Empty(file.Ignored);
+    }
+
+    [Theory]
+    [InlineData(Bearer + "clientId=a clientSecret=b ssl.truststore.location='root.pem';")]
+    [InlineData("sasl.oauthbearer.client.id=a\nsasl.oauthbearer.client.secret=b\nhttps.ca.location=root.pem")]
+    public void The_token_endpoint_has_authorities_of_its_own(string text)
+    {
+        stores.NeedOpenSsl();
+        Assert.Equal(stores.TextOf("root.pem"), Read(OAuth + text).Sasl!.Tokens!.TrustedCertificates);
     }
 
     private void AssertTrusts(string text, string names) =>

@@ -48,6 +48,20 @@ public sealed class ToolStores : IDisposable
         copy ec.p12 keytool.p12 PKCS12
         cp ec.jks two.jks
         copy rsa.p12 two.jks JKS -srcalias client -destalias second
+        # keytool gives a key of PKCS#12 the store's password. Programs that use Java's KeyStore need not.
+        cat > OwnPassword.java << 'END'
+        public class OwnPassword {
+          public static void main(String[] names) throws Exception {
+            char[] ofStore = System.getenv("STORE").toCharArray(), ofKey = System.getenv("KEY").toCharArray();
+            for (var name : names) {
+              var store = java.security.KeyStore.getInstance(new java.io.File(name + ".p12"), ofStore);
+              store.setKeyEntry("client", store.getKey("client", ofStore), ofKey, store.getCertificateChain("client"));
+              try (var file = new java.io.FileOutputStream(name + "-own.p12")) { store.store(file, ofStore); }
+            }
+          }
+        }
+        END
+        java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC OwnPassword.java rsa ec
         """;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("flymq-stores-");

@@ -39,6 +39,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             )),
         ];
         var bytes = sizes is null ? null : topics.Sum(topic => topic.Bytes);
+        await source.CheckVersionsAsync(_findings, aborted);
         PatternHints.Add(mirror.Settings, _findings);
         CheckTopics(topics);
         CheckGroups(topics, groups);

@@ -114,11 +114,13 @@ internal static class StatusRules
         [
             .. from index in Enumerable.Range(0, topic.Partitions.Length)
             let led = ends.Of(topic.Name, index)
+            // While the source is not heard, nobody knows that it has nothing more.
+            let isHeard = led?.Error is null && topic.Mirror![index].Stop is null
             select new MirroredPartitionInfo(
                 index,
                 led?.Copied,
                 led?.SourceEnd,
-                led?.SourceEnd is { } end ? Math.Max(0, end - led.Copied) : null,
+                led?.SourceEnd is { } end && (isHeard || end > led.Copied) ? Math.Max(0, end - led.Copied) : null,
                 led?.LagMs / 1000.0,
                 topic.Mirror![index].Stop?.Text,
                 led?.Error
@@ -144,6 +146,7 @@ internal static class StatusRules
             topic.Mirror!.IsPromoting ? "promoting"
             : partitions.Exists(p => p.Stopped is not null) ? "stopped"
             : isPaused ? "paused"
+            : partitions.Exists(p => p.Error is not null || p.CopiedOffset is null) ? "failing"
             : "copying";
         return new MirroredTopicInfo(
             topic.Name,

@@ -270,6 +270,15 @@ internal static class MirrorRoutes
         }
 
         if (
+            change.Source?.Sasl?.Tokens is not null
+            && MetadataVersions.Lacking(call.Image, MetadataVersions.MirrorSavepoints, "A mirror with OAUTHBEARER")
+                is { } tooOld
+        )
+        {
+            throw ApiException.Of(ErrorCode.PolicyViolation, "", tooOld);
+        }
+
+        if (
             change.Users == true
             && MetadataVersions.Lacking(call.Image, MetadataVersions.MirroredAccess, "Copying users") is { } lacking
         )

@@ -105,10 +105,7 @@ internal sealed class FetchLoop(MirrorFetcher fetcher, SourceLink link, Connecti
         try
         {
             var request = new MetadataRequest { Topics = [], AllowAutoTopicCreation = false };
-            var refusal =
-                connection.VersionOf(FetchRequest.Api) < MirrorFetcher.OldestVersion
-                    ? "It is older than Apache Kafka 2.8."
-                    : link.Led.RefusalOf(await connection.AskAsync(request, ending).ConfigureAwait(false));
+            var refusal = link.Led.RefusalOf(await connection.AskAsync(request, ending).ConfigureAwait(false));
             return refusal is null
                 ? connection
                 : throw new RefusedException(Refusal.Unsupported, $"{fetcher.Address} is not read. {refusal}");

@@ -284,7 +284,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
             return true;
         }
 
-        if (copy.TakeLastEpoch(_end) is { } epoch)
+        if (fetcher.JudgesEpochs && copy.TakeLastEpoch(_end) is { } epoch)
         {
             // The source judges the epoch with the next fetch, and nothing is appended before that.
             _lastEpoch = epoch;

@@ -22,7 +22,7 @@ internal sealed class MirrorFetcher(
     public const string DiskIsFull = "The disk here is full.";
 
     /// <summary>The first version that tells of a diverging epoch, and the last that names topics. Kafka 2.8 has no later one.</summary>
-    public const short OldestVersion = 12;
+    public const short EpochsVersion = 12;
 
     /// <summary>With its envelope such an answer fits a pooled buffer.</summary>
     public const int MaxBytes = (2 << 20) - (128 << 10);
@@ -57,6 +57,9 @@ internal sealed class MirrorFetcher(
     public MirroredProducers Producers => producers;
 
     public MirrorLimits Limits => limits;
+
+    /// <summary>Whether the source tells if its log parts from the epoch that a fetch names.</summary>
+    public bool JudgesEpochs { get; private set; }
 
     /// <summary>Hears of a new cursor.</summary>
     public Action? Added { get; set; }
@@ -150,6 +153,7 @@ internal sealed class MirrorFetcher(
     /// <returns>Null if there is nothing to fetch.</returns>
     public (FetchRequest Request, short Version)? NextFetch(short newestVersion, int allowedBytes)
     {
+        JudgesEpochs = newestVersion >= EpochsVersion;
         _deleting.RemoveWhere(FollowStart);
         var gone = TakeChanges();
         if (_entries.Count == 0)
@@ -167,7 +171,7 @@ internal sealed class MirrorFetcher(
         var isFull = _sessionEpoch == 0;
         if (isFull)
         {
-            _usesIds = newestVersion > OldestVersion && _entries.Values.All(e => e.Cursor.TopicId != Guid.Empty);
+            _usesIds = newestVersion > EpochsVersion && _entries.Values.All(e => e.Cursor.TopicId != Guid.Empty);
         }
 
         var request = new FetchRequest
@@ -186,7 +190,7 @@ internal sealed class MirrorFetcher(
         }
 
         _toTell.Clear();
-        return (request, _usesIds ? newestVersion : OldestVersion);
+        return (request, _usesIds ? newestVersion : Math.Min(newestVersion, EpochsVersion));
     }
 
     /// <summary>Applies the answer to the last fetch, and changes its records in place. May read files.</summary>
@@ -290,7 +294,7 @@ internal sealed class MirrorFetcher(
                 }),
         ];
 
-    private static void Tell(Entry entry, List<FetchRequest.FetchTopic> topics)
+    private void Tell(Entry entry, List<FetchRequest.FetchTopic> topics)
     {
         if (topics.Count == 0 || topics[^1].Topic != entry.Key.Topic)
         {
@@ -305,7 +309,7 @@ internal sealed class MirrorFetcher(
                     Partition = entry.Key.Partition,
                     CurrentLeaderEpoch = entry.Cursor.LeaderEpoch,
                     FetchOffset = entry.Told.Offset.Value,
-                    LastFetchedEpoch = entry.Told.LastEpoch,
+                    LastFetchedEpoch = JudgesEpochs ? entry.Told.LastEpoch : -1,
                     PartitionMaxBytes = MaxBytes,
                 }
             );

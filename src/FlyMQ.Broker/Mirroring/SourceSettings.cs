@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Files.Platforms;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Mirroring;
 
@@ -12,6 +13,24 @@ internal static class SourceSettings
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
+    private static readonly Dictionary<ApiKey, short> OldestVersions = new()
+    {
+        // Tells the start of the log.
+        [ApiKey.Fetch] = 5,
+        // Answers with one offset.
+        [ApiKey.ListOffsets] = 1,
+        // Can ask without creating a topic.
+        [ApiKey.Metadata] = 4,
+        // Can ask for all topics.
+        [ApiKey.OffsetFetch] = 2,
+        // Tells a topic's own keys from those of its brokers.
+        [ApiKey.DescribeConfigs] = 1,
+        // Knows prefixes.
+        [ApiKey.DescribeAcls] = 1,
+        // Is followed by SaslAuthenticate.
+        [ApiKey.SaslHandshake] = 1,
+    };
+
     /// <exception cref="FormatException">The mechanism is unknown, or a certificate or the key cannot be used.</exception>
     public static ConnectionSettings ConnectionOf(MirrorSource source, string mirror) =>
         new(
@@ -19,7 +38,10 @@ internal static class SourceSettings
             Timeout,
             source.Tls is { } tls ? TlsOf(tls) : null,
             source.Sasl is { } sasl ? LoginOf(sasl) : null
-        );
+        )
+        {
+            OldestVersions = OldestVersions,
+        };
 
     /// <summary>For example <c>TLS, SCRAM-SHA-512 as anna</c>.</summary>
     public static string SecurityOf(MirrorSource source)
@@ -34,14 +56,56 @@ internal static class SourceSettings
         return source.Sasl is { } sasl ? $"{transport}{check}, {sasl}" : transport + check;
     }
 
-    private static SaslLogin LoginOf(MirrorSasl sasl) =>
-        sasl.Mechanism is not (SaslLogin.Plain or SaslLogin.ScramSha256 or SaslLogin.ScramSha512)
-            ? throw new FormatException(
-                $"sasl.mechanism is not accepted. Accepted: {SaslLogin.Plain}, {SaslLogin.ScramSha256}, {SaslLogin.ScramSha512}"
+    private static ILogin LoginOf(MirrorSasl sasl) =>
+        sasl switch
+        {
+            {
+                Mechanism: not (
+                    SaslLogin.Plain
+                    or SaslLogin.ScramSha256
+                    or SaslLogin.ScramSha512
+                    or MirrorSasl.OAuthBearer
+                )
+            } => throw new FormatException(
+                $"sasl.mechanism is not accepted. Accepted: {SaslLogin.Plain}, {SaslLogin.ScramSha256}, {SaslLogin.ScramSha512}, {MirrorSasl.OAuthBearer}"
+            ),
+            { User: "" } or { Password: "" } => throw new FormatException("sasl needs a user and a password."),
+            { Mechanism: MirrorSasl.OAuthBearer, Tokens: { } tokens } => LoginOf(sasl, tokens),
+            { Mechanism: not MirrorSasl.OAuthBearer, Tokens: null } => new SaslLogin(
+                sasl.Mechanism,
+                sasl.User,
+                sasl.Password
+            ),
+            _ => throw new FormatException($"sasl.tokens and the mechanism {MirrorSasl.OAuthBearer} need each other."),
+        };
+
+    private static BearerLogin LoginOf(MirrorSasl sasl, MirrorTokens tokens)
+    {
+        var address = MirrorTokens.AddressOf(tokens.Endpoint)
+            ?? throw new FormatException(
+                "sasl.tokens.endpoint is no address with https:// or http://, or has a login in it."
+            );
+        var extensions = tokens.Extensions ?? new Dictionary<string, string>();
+        if (
+            extensions.Any(pair =>
+                pair.Key is "" or "auth"
+                || !pair.Key.All(char.IsAsciiLetter)
+                || pair.Value?.All(c => c is >= ' ' and <= '~') != true
             )
-        : sasl.User.Length == 0 || sasl.Password.Length == 0
-            ? throw new FormatException("sasl needs a user and a password.")
-        : new SaslLogin(sasl.Mechanism, sasl.User, sasl.Password);
+        )
+        {
+            throw new FormatException(
+                "sasl.tokens.extensions needs names of letters other than auth, and values of printable ASCII."
+            );
+        }
+
+        var trusted = tokens.TrustedCertificates is { } pem
+            ? CertificatesOf(pem, "sasl.tokens.trusted_certificates")
+            : [];
+        var tls = new TlsClient(trusted, own: null) { ChecksDatesOfAuthorities = false };
+        var endpoint = new TokenEndpoint(address, sasl.User, sasl.Password, tokens.Scope, tls);
+        return new BearerLogin(endpoint, sasl.User, extensions, TimeProvider.System);
+    }
 
     private static TlsClient TlsOf(MirrorTls tls)
     {
@@ -52,7 +116,7 @@ internal static class SourceSettings
             ({ } chain, { } key) => OwnOf(CertificatesOf(chain, "tls.certificate_chain"), key),
             _ => throw new FormatException("tls.certificate_chain and tls.private_key need each other."),
         };
-        return new TlsClient(trusted, own) { ChecksHostName = tls.CheckHostName };
+        return new TlsClient(trusted, own) { ChecksHostName = tls.CheckHostName, ChecksDatesOfAuthorities = false };
     }
 
     private static X509Certificate2Collection CertificatesOf(string pem, string field)

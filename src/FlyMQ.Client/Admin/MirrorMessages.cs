@@ -25,12 +25,41 @@ internal sealed record MirrorTls(
     public override string ToString() => "TLS";
 }
 
-/// <param name="Mechanism"><c>PLAIN</c>, <c>SCRAM-SHA-256</c> or <c>SCRAM-SHA-512</c>.</param>
+/// <param name="Mechanism"><c>PLAIN</c>, <c>SCRAM-SHA-256</c>, <c>SCRAM-SHA-512</c> or <c>OAUTHBEARER</c>.</param>
+/// <param name="User">With <c>OAUTHBEARER</c> the client's id.</param>
+/// <param name="Password">With <c>OAUTHBEARER</c> the client's secret.</param>
+/// <param name="Tokens">Only with <c>OAUTHBEARER</c>.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record MirrorSasl(string Mechanism, string User, string Password)
+internal sealed record MirrorSasl(
+    string Mechanism,
+    string User,
+    string Password,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorTokens? Tokens = null
+)
 {
+    public const string OAuthBearer = "OAUTHBEARER";
+
     /// <summary>Leaves the password out.</summary>
     public override string ToString() => $"{Mechanism} as {User}";
+}
+
+/// <summary>Where a mirror gets tokens for its client credentials (RFC 6749, section 4.4).</summary>
+/// <param name="Endpoint">An address with <c>https://</c> or <c>http://</c>.</param>
+/// <param name="Extensions">Sent to the brokers with the token (KIP-342).</param>
+/// <param name="TrustedCertificates">PEM, for the endpoint. Null to trust the roots of each node's machine.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record MirrorTokens(
+    string Endpoint,
+    string? Scope = null,
+    IReadOnlyDictionary<string, string>? Extensions = null,
+    string? TrustedCertificates = null
+)
+{
+    /// <returns>Null unless a text can be an endpoint.</returns>
+    public static Uri? AddressOf(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var address) && address is { Scheme: "https" or "http", UserInfo: "" }
+            ? address
+            : null;
 }
 
 /// <summary>A schema registry with Confluent's REST API.</summary>
@@ -180,7 +209,7 @@ internal sealed record MirrorStatus(
     IReadOnlyList<MirrorFinding>? StaysBehind = null
 );
 
-/// <param name="State"><c>copying</c>, <c>paused</c>, <c>promoting</c>, or <c>stopped</c> if one of its partitions is.</param>
+/// <param name="State"><c>copying</c>, <c>paused</c>, <c>promoting</c>, or <c>stopped</c> or <c>failing</c> if one of its partitions is.</param>
 internal sealed record MirroredTopicInfo(
     string Name,
     string State,

@@ -8,7 +8,7 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>
-/// A connection to a broker of FlyMQ or of Apache Kafka 2.4 or later, with TLS, a login, and versions that both sides
+/// A connection to a broker of FlyMQ or of Apache Kafka, with TLS, a login, and versions that both sides
 /// know. It has one owner, who sends one request at a time, and disposes it after any exception.
 /// </summary>
 internal sealed class BrokerConnection : IDisposable
@@ -72,7 +72,16 @@ internal sealed class BrokerConnection : IDisposable
     public short VersionOf(ApiDescription api)
     {
         var ours = api.StableVersions;
-        return _versions.TryGetValue(api.Key, out var theirs) && theirs.Min <= ours.Max && ours.Min <= theirs.Max
+        var isOffered = _versions.TryGetValue(api.Key, out var theirs);
+        if (isOffered && _settings.OldestVersions?.GetValueOrDefault(api.Key) is { } oldest && theirs.Max < oldest)
+        {
+            throw new RefusedException(
+                Refusal.Unsupported,
+                $"{Address} offers {api.Name} up to version {theirs.Max}, and version {oldest} is needed."
+            );
+        }
+
+        return isOffered && theirs.Min <= ours.Max && ours.Min <= theirs.Max
             ? Math.Min(ours.Max, theirs.Max)
             : throw new RefusedException(
                 Refusal.Unsupported,
@@ -211,6 +220,12 @@ internal sealed class BrokerConnection : IDisposable
             ClientSoftwareVersion = typeof(BrokerConnection).Assembly.GetName().Version!.ToString(3),
         };
         var answer = await ExchangeAsync(request, cancellation).ConfigureAwait(false);
+        if (answer.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            (_versions[ApiKey.ApiVersions], _answers) = (new(0, 0), 0);
+            answer = await ExchangeAsync(new ApiVersionsRequest(), cancellation).ConfigureAwait(false);
+        }
+
         RefusedException.ThrowIfError(answer.ErrorCode, $"agree on versions with {Address}");
         foreach (var api in answer.ApiKeys)
         {

@@ -9,6 +9,9 @@ namespace FlyMQ.Client.Brokers;
 /// </summary>
 internal sealed class ClusterClient(BrokerAddress[] bootstrap, ConnectionSettings settings) : IDisposable
 {
+    /// <summary>The first version of Metadata that tells what a user may do with a topic (KIP-430).</summary>
+    public const short RightsSince = 8;
+
     // Callers take turns with the connection. The turn also guards the fields below.
     private readonly SemaphoreSlim _turn = new(1);
     private BrokerAddress[] _addresses = [.. bootstrap];
@@ -43,6 +46,7 @@ internal sealed class ClusterClient(BrokerAddress[] bootstrap, ConnectionSetting
         AskAnyAsync(
             async connection =>
             {
+                request.IncludeTopicAuthorizedOperations &= connection.VersionOf(MetadataRequest.Api) >= RightsSince;
                 var answer = await connection.AskAsync(request, cancellation).ConfigureAwait(false);
                 RefusedException.ThrowIfError(answer.ErrorCode, $"get metadata from {connection.Address}");
                 _addresses = [.. answer.Brokers.Select(b => new BrokerAddress(b.Host, b.Port)).Union(bootstrap)];

@@ -240,9 +240,25 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         Assert.Contains("offsets from 5 on", _target.Mark![0].Warning, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_source_that_judges_no_epochs_gets_a_warning_once_the_last_batch_is_gone()
+    {
+        _source.FetchVersion = 11;
+        _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(4, At(1, "b", "c")));
+        await _target.MirrorAsync(_source);
+        await _target.ReachesAsync(3);
+        await _target.PauseAsync();
+        _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(5, At(3, "d")));
+        await _target.ResumeAsync();
+
+        await _target.ReachesAsync(4);
+        await UntilAsync(() => _target.Mark![0].Warning is not null, "the warning");
+        Assert.Equal(MirroredPartition.Unproven, _target.Mark![0].Warning);
+    }
+
     [Theory]
     [InlineData("another cluster")]
-    [InlineData("older than Apache Kafka 2.8")]
+    [InlineData("offers Fetch up to version 4")]
     [InlineData("has 2147483647 bytes")]
     [InlineData("malformed")]
     public async Task A_source_that_cannot_be_read_is_named_and_tried_again(string error)
@@ -250,7 +266,7 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         (_source.Cluster, _source.FetchVersion, _source.RawAnswer) = error switch
         {
             "another cluster" => ("stranger", (short)12, null),
-            "older than Apache Kafka 2.8" => (ScriptedSource.ClusterId, (short)11, null),
+            "offers Fetch up to version 4" => (ScriptedSource.ClusterId, (short)4, null),
             "malformed" => (ScriptedSource.ClusterId, (short)12, [0, 0, 0, 3, 1, 2, 3]),
             _ => (ScriptedSource.ClusterId, (short)12, (byte[]?)[0x7F, 0xFF, 0xFF, 0xFF]),
         };

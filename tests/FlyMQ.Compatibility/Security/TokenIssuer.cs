@@ -23,10 +23,10 @@ internal sealed class TokenIssuer : IDisposable
     }
 
     /// <param name="isRight">False for a token that somebody else has signed.</param>
-    public string Token(bool isRight)
+    public string Token(bool isRight, int lifeSeconds = 600)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        var claims = new JsonObject { ["iss"] = Name, ["aud"] = Audience, ["sub"] = User, ["scope"] = "kafka", ["iat"] = now, ["exp"] = now + 600 };
+        var claims = new JsonObject { ["iss"] = Name, ["aud"] = Audience, ["sub"] = User, ["scope"] = "kafka", ["iat"] = now, ["exp"] = now + lifeSeconds };
         var signed = $"{Encode("""{"alg":"RS256","typ":"JWT","kid":"one"}""")}.{Encode(claims.ToJsonString())}";
         return $"{signed}.{Base64Url.EncodeToString((isRight ? _key : _other).SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }

@@ -16,12 +16,16 @@ internal sealed partial class ClientProperties
             "sasl.mechanisms",
             "sasl.username",
             "sasl.password",
+            "sasl.oauthbearer.method",
+            "sasl.oauthbearer.client.id",
+            "sasl.oauthbearer.client.secret",
+            "https.ca.",
             "ssl.ca.",
             "ssl.certificate.",
             "ssl.key.location",
             "ssl.key.pem",
         ],
-        OfConnection = ["security.", "sasl.", "ssl.", "enable.ssl."];
+        OfConnection = ["security.", "sasl.", "ssl.", "enable.ssl.", "https.ca."];
 
     private readonly string _path;
     private readonly Dictionary<string, Property> _properties;

@@ -9,6 +9,8 @@ internal sealed partial class JaasEntry(string module, Dictionary<string, string
 
     public string Module => module;
 
+    public IReadOnlyDictionary<string, string> Options => options;
+
     public string? this[string option] => options.GetValueOrDefault(option);
 
     /// <returns>Null unless the text is one entry.</returns>

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Files;
+using Org.BouncyCastle.Asn1;
+using Org.BouncyCastle.Asn1.Pkcs;
 using Org.BouncyCastle.Pkcs;
 using Org.BouncyCastle.Security;
 
@@ -59,7 +61,11 @@ internal sealed record KeyStore(List<byte[]> Certificates, List<byte[]> Keys)
     /// <summary>The key's certificate, and then those of its issuers. A store may have them in any order, among others.</summary>
     public static List<byte[]> ChainOf(byte[] key, List<byte[]> certificates)
     {
-        var all = certificates.ConvertAll(X509CertificateLoader.LoadCertificate);
+        // A store may still have the expired copy of a certificate that was renewed.
+        var all = certificates
+            .Select(der => X509CertificateLoader.LoadCertificate(der))
+            .OrderBy(one => one.NotAfter.ToUniversalTime() < DateTime.UtcNow)
+            .ToList();
         try
         {
             List<X509Certificate2> chain =
@@ -103,7 +109,7 @@ internal sealed record KeyStore(List<byte[]> Certificates, List<byte[]> Keys)
         }
     }
 
-    private static KeyStore OfPkcs12(byte[] file, StorePasswords passwords)
+    private static KeyStore OfPkcs12(byte[] file, StorePasswords passwords, bool isForCertificates = false)
     {
         X509Certificate2Collection all = [];
         try
@@ -115,13 +121,17 @@ internal sealed record KeyStore(List<byte[]> Certificates, List<byte[]> Keys)
                 X509KeyStorageFlags.Exportable,
                 new Pkcs12LoaderLimits(Pkcs12LoaderLimits.DangerousNoLimits)
                 {
-                    IgnorePrivateKeys = !passwords.NeedsKeys,
+                    IgnorePrivateKeys = isForCertificates || !passwords.NeedsKeys,
                 }
             );
             return new KeyStore(
                 [.. all.Select(one => one.RawData)],
                 [.. all.Where(one => one.HasPrivateKey).Select(KeyOf)]
             );
+        }
+        catch (CryptographicException) when (passwords.NeedsKeys && !isForCertificates)
+        {
+            return OfPkcs12(file, passwords, isForCertificates: true) with { Keys = ShroudedKeysOf(file, passwords) };
         }
         catch (CryptographicException)
         {
@@ -131,6 +141,32 @@ internal sealed record KeyStore(List<byte[]> Certificates, List<byte[]> Keys)
         {
             all.ToList().ForEach(certificate => certificate.Dispose());
         }
+    }
+
+    /// <summary>Opens keys that have another password than their PKCS#12 store. .NET knows only one for both.</summary>
+    private static List<byte[]> ShroudedKeysOf(byte[] file, StorePasswords passwords)
+    {
+        List<string> pems;
+        try
+        {
+            pems =
+            [
+                .. from part in AuthenticatedSafe.GetInstance(OctetsOf(Pfx.GetInstance(file).AuthSafe)).GetContentInfo()
+                where part.ContentType.Equals(PkcsObjectIdentifiers.Data)
+                from bag in Asn1Sequence.GetInstance(OctetsOf(part)).Select(one => SafeBag.GetInstance(one))
+                where bag.BagID.Equals(PkcsObjectIdentifiers.Pkcs8ShroudedKeyBag)
+                select PemEncoding.WriteString("ENCRYPTED PRIVATE KEY", bag.BagValueEncodable.GetEncoded()),
+            ];
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The library has exceptions of many types for a damaged file.
+            throw new InvalidDataException(OtherKey);
+        }
+
+        return [.. pems.SelectMany(pem => PemBlocks.Read(pem, passwords).Keys)];
+
+        static byte[] OctetsOf(ContentInfo part) => Asn1OctetString.GetInstance(part.Content).GetOctets();
     }
 
     private static byte[] KeyOf(X509Certificate2 certificate)

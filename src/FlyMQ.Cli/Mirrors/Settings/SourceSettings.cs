@@ -58,13 +58,23 @@ internal static partial class SourceSettings
             file.Find("sasl.mechanism", "sasl.mechanisms"),
             SaslLogin.Plain,
             SaslLogin.ScramSha256,
-            SaslLogin.ScramSha512
+            SaslLogin.ScramSha512,
+            MirrorSasl.OAuthBearer
         )
             ?? throw file.Fault(
                 protocol,
-                "needs sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. The clients' default, GSSAPI, is not supported."
+                "needs sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER. The clients' default, GSSAPI, is not supported."
             );
-        file.Refuse("sasl.client.callback.handler.class", "sasl.login.callback.handler.class", "sasl.login.class");
+        file.Refuse("sasl.client.callback.handler.class", "sasl.login.class");
+        if (mechanism == MirrorSasl.OAuthBearer)
+        {
+            var entry = file.Find("sasl.jaas.config") is { } given
+                ? EntryOf(file, given, "OAuthBearerLoginModule")
+                : null;
+            return OAuthSettings.Of(file, entry);
+        }
+
+        file.Refuse("sasl.login.callback.handler.class");
         if (file.Find("sasl.jaas.config") is { } jaas)
         {
             return SaslOf(file, jaas, mechanism);
@@ -78,7 +88,7 @@ internal static partial class SourceSettings
             );
     }
 
-    private static MirrorSasl SaslOf(ClientProperties file, Property jaas, string mechanism)
+    private static JaasEntry EntryOf(ClientProperties file, Property jaas, params string[] modules)
     {
         var entry = JaasEntry.Parse(jaas.Value)
             ?? throw file.Fault(
@@ -87,14 +97,14 @@ internal static partial class SourceSettings
             );
         // Frameworks move Kafka's classes into packages of their own.
         var module = entry.Module.Split('.')[^1];
-        if (module is not ("PlainLoginModule" or "ScramLoginModule"))
-        {
-            throw file.Fault(
-                jaas,
-                $"has {module}, which is not supported. Accepted: PlainLoginModule, ScramLoginModule."
-            );
-        }
+        return modules.Contains(module)
+            ? entry
+            : throw file.Fault(jaas, $"has {module}, which is not supported. Accepted: {string.Join(", ", modules)}.");
+    }
 
+    private static MirrorSasl SaslOf(ClientProperties file, Property jaas, string mechanism)
+    {
+        var entry = EntryOf(file, jaas, "PlainLoginModule", "ScramLoginModule");
         if (string.Equals(entry["tokenauth"], "true", StringComparison.OrdinalIgnoreCase))
         {
             throw file.Fault(jaas, "has tokenauth. Delegation tokens are not supported.");

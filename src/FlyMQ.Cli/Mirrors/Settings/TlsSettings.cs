@@ -29,13 +29,18 @@ internal static class TlsSettings
             "ssl.ca.location",
             "ssl.ca.pem"
         );
+        return property is null ? null : TrustedOf(file, property, file.Find("ssl.truststore.password")?.Value);
+    }
+
+    /// <returns>The authorities that a property has or names; null for those of each node.</returns>
+    public static string? TrustedOf(ClientProperties file, Property property, string? password)
+    {
         // With "probe", librdkafka looks for the machine's authorities.
-        if (property is null or { Key: "ssl.ca.location", Value: "probe" })
+        if (property is { Key: "ssl.ca.location" or "https.ca.location", Value: "probe" })
         {
             return null;
         }
 
-        var password = file.Find("ssl.truststore.password")?.Value;
         var store = Open(file, property, new StorePasswords(password, Key: null, NeedsKeys: false));
         return store.Certificates is []
             ? throw file.Fault(property, "has no certificate.")
@@ -84,7 +89,7 @@ internal static class TlsSettings
         }
 
         var path = file.PathIn(property);
-        if (property.Key != "ssl.ca.location" || !Directory.Exists(path))
+        if (property.Key is not ("ssl.ca.location" or "https.ca.location") || !Directory.Exists(path))
         {
             return Guarded(file, property, () => KeyStore.Read(ClientProperties.BytesOf(path), passwords));
         }

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Net;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Client.Admin;
+using FlyMQ.Protocol;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 
@@ -44,6 +46,75 @@ public sealed class OddSourceTests : IAsyncLifetime
         Assert.Equal([1], await _both.Copy.Kafka.CommittedAsync("billing"));
         Assert.Equal([2], await _both.Copy.Kafka.CommittedAsync("shipping"));
         Assert.Empty(_proxy.Unexpected);
+    }
+
+    [Theory]
+    [InlineData("Metadata=7", "whether the mirror's user may read")]
+    [InlineData("Fetch=11", "gets a warning")]
+    [InlineData("Metadata=7 Fetch=11 ListOffsets=4 ListGroups=2 DescribeLogDirs=1", "created again")]
+    [InlineData(
+        "ApiVersions=1 Metadata=4 Fetch=5 ListOffsets=1 OffsetFetch=2 ListGroups=0 DescribeConfigs=1 DescribeAcls=1 SaslAuthenticate=0",
+        "change of its leader"
+    )]
+    public async Task Older_versions_are_copied_and_the_plan_says_what_they_cannot_prove(string versions, string note)
+    {
+        Offer(versions);
+        await _both.Source.Kafka.CommitAsync("billing", "orders", 1);
+
+        var plan = await _both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors", Body);
+        Assert.Empty(plan.Problems);
+        Assert.Contains(plan.Notes, n =>
+            n.Reason == "old_source" && n.Summary.Contains(note, StringComparison.Ordinal)
+        );
+        await _both.CopiedAsync(3);
+        await _both.Source.ProduceAsync("orders", 0, "d");
+        await _both.CopiedAsync(4);
+        // A new cursor proves the log by its last batch.
+        await _both.Copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Paused: true));
+        await _both.Source.ProduceAsync("orders", 0, "e");
+        await _both.Copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Paused: false));
+        await _both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        Assert.Equal(["0=a", "1=b", "2=c", "3=d", "4=e"], _both.Copy.Read("orders", 0, 5));
+        Assert.Equal([1], await _both.Copy.Kafka.CommittedAsync("billing"));
+        Assert.Empty(_proxy.Unexpected);
+    }
+
+    [Theory]
+    [InlineData("Fetch=4", "Fetch up to version 4, and version 5 is needed")]
+    [InlineData("ListOffsets=0", "ListOffsets up to version 0")]
+    [InlineData("OffsetFetch=1", "OffsetFetch up to version 1")]
+    [InlineData("DescribeAcls=0", "DescribeAcls up to version 0")]
+    [InlineData("DescribeConfigs=0", "DescribeConfigs up to version 0")]
+    [InlineData("Metadata=3", "Metadata up to version 3")]
+    public async Task The_dry_run_names_a_version_that_is_too_old(string versions, string reason)
+    {
+        Offer(versions);
+        await _both.Source.Kafka.CommitAsync("billing", "orders", 1);
+
+        if (versions is "Metadata=3" or "DescribeConfigs=0")
+        {
+            await _both.Copy.Api.RefusesAsync("POST mirrors?dry_run=true", Body, 400, reason);
+            return;
+        }
+
+        var plan = await _both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors?dry_run=true", Body);
+        Assert.Contains(reason, Assert.Single(plan.Problems).Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_topics_of_a_source_that_is_gone_are_failing_and_their_lag_is_unknown()
+    {
+        await _both.Copy.Api.AskAsync<MirrorPlan>("POST mirrors", Body);
+        await _both.CopiedAsync(3);
+
+        await _both.Source.StopAsync();
+
+        var status = await _both.UntilAsync(s => s.Problems.Any(problem => problem.Reason == "fetch_failed"));
+        Assert.Equal(
+            ("failing", null, null),
+            (status.Topics[0].State, status.Topics[0].LagRecords, status.Mirror.LagRecords)
+        );
     }
 
     [Fact]
@@ -112,5 +183,14 @@ public sealed class OddSourceTests : IAsyncLifetime
         await _both.PromoteAsync(new PromoteMirror(Force: true));
         await copy.ProduceAsync("orders", 0, "d");
         Assert.Equal(["0=a", "1=b", "2=c", "3=d"], copy.Read("orders", 0, 4));
+    }
+
+    /// <param name="versions">For example <c>Fetch=11 Metadata=7</c>.</param>
+    private void Offer(string versions)
+    {
+        foreach (var pair in versions.Split(' ').Select(one => one.Split('=')))
+        {
+            _proxy.Newest[Enum.Parse<ApiKey>(pair[0])] = short.Parse(pair[1], CultureInfo.InvariantCulture);
+        }
     }
 }

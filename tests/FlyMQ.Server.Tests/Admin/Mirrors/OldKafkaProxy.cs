@@ -14,24 +14,6 @@ namespace FlyMQ.Server.Tests.Admin.Mirrors;
 /// <summary>Stands before a broker, and offers only APIs that read, in the versions of Kafka 2.8.</summary>
 internal sealed class OldKafkaProxy : IAsyncDisposable
 {
-    private static readonly Dictionary<ApiKey, short> Newest = new()
-    {
-        [ApiKey.Fetch] = 12,
-        [ApiKey.ListOffsets] = 6,
-        [ApiKey.Metadata] = 11,
-        [ApiKey.OffsetFetch] = 7,
-        [ApiKey.ListGroups] = 4,
-        [ApiKey.SaslHandshake] = 1,
-        [ApiKey.ApiVersions] = 3,
-        [ApiKey.OffsetForLeaderEpoch] = 4,
-        [ApiKey.DescribeAcls] = 2,
-        [ApiKey.DescribeConfigs] = 4,
-        [ApiKey.DescribeLogDirs] = 2,
-        [ApiKey.SaslAuthenticate] = 2,
-        [ApiKey.DescribeClientQuotas] = 1,
-        [ApiKey.DescribeUserScramCredentials] = 0,
-    };
-
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _accepting;
@@ -44,6 +26,26 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
     }
 
     public string Address => $"{_listener.LocalEndpoint}";
+
+    /// <summary>The newest version that it offers of each API. Change it before the first connection.</summary>
+    public Dictionary<ApiKey, short> Newest { get; } =
+        new()
+        {
+            [ApiKey.Fetch] = 12,
+            [ApiKey.ListOffsets] = 6,
+            [ApiKey.Metadata] = 11,
+            [ApiKey.OffsetFetch] = 7,
+            [ApiKey.ListGroups] = 4,
+            [ApiKey.SaslHandshake] = 1,
+            [ApiKey.ApiVersions] = 3,
+            [ApiKey.OffsetForLeaderEpoch] = 4,
+            [ApiKey.DescribeAcls] = 2,
+            [ApiKey.DescribeConfigs] = 4,
+            [ApiKey.DescribeLogDirs] = 2,
+            [ApiKey.SaslAuthenticate] = 2,
+            [ApiKey.DescribeClientQuotas] = 1,
+            [ApiKey.DescribeUserScramCredentials] = 0,
+        };
 
     /// <summary>Requests that it does not offer.</summary>
     public ConcurrentQueue<string> Unexpected { get; } = [];
@@ -65,10 +67,14 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
         _ending.Dispose();
     }
 
-    private static ReadOnlyMemory<byte> Offer(byte[] request)
+    private ReadOnlyMemory<byte> Offer(byte[] request, short version)
     {
+        // A broker refuses a greeting that is too new in version 0 (KIP-511).
+        var isKnown = version <= Newest[ApiKey.ApiVersions];
+        version = isKnown ? version : (short)0;
         var offer = new ApiVersionsResponse
         {
+            ErrorCode = isKnown ? ErrorCode.None : ErrorCode.UnsupportedVersion,
             ApiKeys =
             [
                 .. Newest.Select(api => new ApiVersionsResponse.ApiVersion
@@ -80,7 +86,7 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
         };
         var (frame, api) = (new ArrayBufferWriter<byte>(), ApiVersionsRequest.Api);
         var correlationId = BinaryPrimitives.ReadInt32BigEndian(request.AsSpan(8));
-        Frame.WriteResponse(frame, api, 3, correlationId, offer, Frame.ResponseSize(api, 3, offer));
+        Frame.WriteResponse(frame, api, version, correlationId, offer, Frame.ResponseSize(api, version, offer));
         return frame.WrittenMemory;
     }
 
@@ -129,7 +135,7 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
                 var request = await ReadAsync(client);
                 var api = (ApiKey)BinaryPrimitives.ReadInt16BigEndian(request.AsSpan(4));
                 var version = BinaryPrimitives.ReadInt16BigEndian(request.AsSpan(6));
-                if (version > Newest.GetValueOrDefault(api, (short)-1))
+                if (api != ApiKey.ApiVersions && version > Newest.GetValueOrDefault(api, (short)-1))
                 {
                     Unexpected.Enqueue($"{api} {version}");
                 }
@@ -142,7 +148,7 @@ internal sealed class OldKafkaProxy : IAsyncDisposable
                     .WriteAsync(
                         api switch
                         {
-                            ApiKey.ApiVersions => Offer(request),
+                            ApiKey.ApiVersions => Offer(request, version),
                             ApiKey.Metadata when OnMetadata is { } change => Changed(
                                 MetadataRequest.Api,
                                 version,
