@@ -35,6 +35,9 @@ public sealed class ConsoleMirrors
         await there.Admin.DeleteTopicsAsync(["payments"]);
         await Expect(tab.Main.Locator(".notice.bad")).ToContainTextAsync("payments");
         await Expect(tab.Page.Locator(".page-head")).ToContainTextAsync("Failing");
+        await Expect(tab.Rows("payments")).ToContainTextAsync("Failing");
+        await Expect(tab.Rows("orders")).ToContainTextAsync("Copying");
+        await Expect(tab.Figure("Records behind")).Not.ToHaveTextAsync("0");
         await LookAsync(tab, "failing");
 
         await tab.FollowAsync("orders");
@@ -46,6 +49,60 @@ public sealed class ConsoleMirrors
         await tab.GoToAsync("topics");
         await Expect(tab.Rows("payments")).ToContainTextAsync("Mirrored by old");
         await Expect(tab.Rows("orders")).Not.ToContainTextAsync("Mirrored");
+    }
+
+    [Fact]
+    public async Task A_mirror_is_paused_resumed_and_promoted_and_a_forced_promotion_warns_first()
+    {
+        await using var source = await ConsoleTab.StartBrokerAsync();
+        await using var target = await ConsoleTab.StartBrokerAsync();
+        using var there = new KafkaView(source.Address);
+        await there.CreateAsync("orders");
+        await there.CreateAsync("payments");
+        await there.ProduceAsync("orders", "first order");
+        await MirrorAsync(target, $"create old --from {source.Address}");
+        await using var tab = await ConsoleTab.OpenAsync(target);
+        await tab.GoToAsync("mirrors/old");
+        var (head, submit) = (tab.Page.Locator(".page-head"), tab.Dialog.Locator("[type=submit]"));
+        await Expect(tab.Rows("payments")).ToContainTextAsync("Copying");
+
+        await tab.Button("Pause").ClickAsync();
+        await Expect(tab.Rows("orders")).ToContainTextAsync("Paused");
+        await there.ProduceAsync("orders", "order of the pause");
+        await tab.Button("Promote").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("Resume it first");
+        await Expect(submit).ToBeDisabledAsync();
+        await tab.Page.Keyboard.PressAsync("Escape");
+        await tab.Button("Resume").ClickAsync();
+        await Expect(head).ToContainTextAsync("Copying");
+
+        await tab.Button("Promote").ClickAsync();
+        await tab.Dialog.Locator("select").SelectOptionAsync("orders");
+        await Expect(submit).ToBeEnabledAsync();
+        await tab.Dialog.GetByLabel("to confirm").FillAsync("old");
+        await LookAsync(tab, "promote");
+        await tab.SubmitDialogAsync();
+        await Expect(tab.Rows("orders")).ToHaveCountAsync(0);
+
+        await there.Admin.DeleteTopicsAsync(["payments"]);
+        await Expect(tab.Rows("payments")).ToContainTextAsync("Failing");
+        await tab.Button("Promote").ClickAsync();
+        await tab.Dialog.GetByLabel("Force").CheckAsync();
+        await Expect(submit).ToBeEnabledAsync();
+        await Expect(tab.Dialog.Locator(".notice.warn")).ToContainTextAsync("payments");
+        await Expect(head).ToContainTextAsync("Failing");
+        await tab.Dialog.GetByLabel("to confirm").FillAsync("old");
+        await LookAsync(tab, "force");
+        await submit.ClickAsync();
+        await Expect(tab.Page.Locator("dialog.drawer")).ToContainTextAsync("payments");
+        await Expect(head).ToContainTextAsync("Promoted");
+        await LookAsync(tab, "promoted");
+        await tab.Page.Keyboard.PressAsync("Escape");
+        await Expect(tab.Button("Promote")).ToHaveCountAsync(0);
+
+        await tab.GoToAsync("topics/orders");
+        await Expect(tab.Main).ToContainTextAsync("order of the pause");
+        await Expect(tab.Button("Produce")).ToHaveCountAsync(1);
     }
 
     private static async Task MirrorAsync(BrokerProcess broker, string line) =>

@@ -1,13 +1,17 @@
+import { button } from '../components/controls.js';
 import { missingNodesNotice } from '../components/health.js';
 import { card, facts, link, muted, pageHead, stat } from '../components/layout.js';
-import { notice } from '../components/notice.js';
-import { get, path } from '../lib/api.js';
+import { findingLines } from '../components/mirror-findings.js';
+import { notice, toast } from '../components/notice.js';
+import { openPromotion } from '../dialogs/promote.js';
+import { get, path, send } from '../lib/api.js';
 import { h, update } from '../lib/dom.js';
 import { bytes, count, seconds, visible } from '../lib/format.js';
 import { live } from '../lib/live.js';
+import { mayOnCluster } from '../lib/me.js';
 import { LAG_COLUMNS, mirrorStatus, tableByName } from './mirrors.js';
 
-/** @typedef {{reason: string, summary: string, topic: string|null}} Finding */
+/** @typedef {import('../components/mirror-findings.js').Finding} Finding */
 
 /**
  * @typedef {object} Topic
@@ -49,14 +53,31 @@ export default async function mirrorPage(page) {
   const [, name] = page.parts;
   /** @type {Status|null} */
   let known = await get(path`mirrors/${name}`, null, page.signal);
-  const [state, content] = [h('span.row'), h('div.stack')];
-  live(page, async (signal) => {
+  const [state, actions, content] = [h('span.row'), h('div.row'), h('div.stack')];
+  const refresh = live(page, async (signal) => {
     const now = known ?? (await get(path`mirrors/${name}`, null, signal));
     known = null;
     update(state, mirrorStatus(now.mirror.state));
+    update(actions, mayOnCluster('Alter') && buttons(now, () => refresh()));
     update(content, cards(now));
   });
-  return [pageHead(name, { parent: ['Mirrors', ['mirrors']], beside: state }), content];
+  return [pageHead(name, { parent: ['Mirrors', ['mirrors']], beside: state, actions }), content];
+}
+
+/**
+ * @param {Status} status
+ * @param {() => Promise<void>} refresh
+ * @returns {unknown[]}
+ */
+function buttons({ mirror: { name, state, paused }, topics }, refresh) {
+  async function toggle() {
+    toast((await send('PATCH', path`mirrors/${name}`, { body: { paused: !paused } })).summary);
+    await refresh();
+  }
+  const names = topics.map((topic) => topic.name);
+  return state === 'promoted'
+    ? []
+    : [button(paused ? 'Resume' : 'Pause', toggle), button('Promote', () => openPromotion(name, names, refresh))];
 }
 
 /**
@@ -72,23 +93,25 @@ function cards(status) {
     stat('Groups', count(status.groups.length), 'Their offsets follow'),
   ];
   return [
-    problems.length > 0 && notice('bad', lines(problems)),
+    problems.length > 0 && notice('bad', findingLines(problems, MAX_LINES)),
     missingNodesNotice(status.missing_nodes),
     card(null, h('div.stats', {}, stats), null),
     topics.length > 0 && topicsCard(topics),
-    notes.length > 0 && card('Notes', h('div.padded', {}, lines(notes)), null),
+    notes.length > 0 && card('Notes', h('div.padded', {}, findingLines(notes, MAX_LINES)), null),
     card('Settings', h('div.padded', {}, settings(status)), null),
   ];
 }
 
 /**
- * Shows first the topics that have stopped, and then those that are furthest behind.
+ * Shows first the topics that have stopped or fail, and then those that are furthest behind.
  * @param {Topic[]} topics
  * @returns {HTMLElement}
  */
 function topicsCard(topics) {
   const need = (/** @type {Topic} */ topic) =>
-    topic.state === 'stopped' ? Number.MAX_VALUE : Math.floor(topic.lag_seconds ?? Number.MAX_SAFE_INTEGER);
+    ['stopped', 'failing'].includes(topic.state)
+      ? Number.MAX_VALUE
+      : Math.floor(topic.lag_seconds ?? Number.MAX_SAFE_INTEGER);
   const shown = [...topics].sort((a, b) => need(b) - need(a)).slice(0, MAX_TOPICS);
   return card(
     'Topics',
@@ -118,16 +141,3 @@ function settings({ mirror, groups, checked_seconds_ago: age }) {
     ['Last check', age === null ? !['paused', 'promoted'].includes(mirror.state) && 'Not yet' : `${seconds(age)} ago`],
   ]);
 }
-
-/**
- * @param {Finding[]} findings
- * @returns {unknown[]}
- */
-const lines = (findings) => [
-  findings
-    .slice(0, MAX_LINES)
-    .map(({ topic, summary }) =>
-      h('div', {}, topic !== null && !summary.includes(topic) && h('b', `${visible(topic)}: `), visible(summary)),
-    ),
-  findings.length > MAX_LINES && h('div', `flymq-cli mirror status has ${count(findings.length - MAX_LINES)} more.`),
-];

@@ -15,6 +15,7 @@ import { count, seconds, visible } from '../lib/format.js';
  * @property {boolean} acls
  * @property {boolean} users
  * @property {boolean} quotas
+ * @property {boolean} paused
  * @property {number} throttle_bytes_per_second
  * @property {number} mirrored_topics
  * @property {number|null} lag_records
