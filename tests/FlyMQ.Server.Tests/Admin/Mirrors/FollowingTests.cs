@@ -239,7 +239,7 @@ public sealed class FollowingTests
             new PromoteMirror(Force: true)
         );
         Assert.Equal(["records_may_be_missing", "offsets_may_be_old"], preview.Warnings.Select(w => w.Reason));
-        Assert.Equal("copying", (await both.CopiedAsync(2)).Topics[0].State);
+        Assert.Equal("failing", (await both.CopiedAsync(2)).Topics[0].State);
 
         await both.PromoteAsync(new PromoteMirror(Force: true));
         await copy.ProduceAsync("orders", 0, "c");
