@@ -102,18 +102,39 @@ public sealed partial class Partition
     /// The number of markers, aborted records and removed records in a range of offsets. It is exact for the newest
     /// transactions, and an estimate further back.
     /// </summary>
-    public long SkippedBetween(Offset from, Offset upTo)
+    public long SkippedBetween(Offset from, Offset upTo) =>
+        SkippedBetween(from, upTo, static (partition, from, upTo) => partition.SkippedByTransactions(from, upTo));
+
+    /// <summary>Like <see cref="SkippedBetween(Offset, Offset)"/>, but it counts only what is sure.</summary>
+    internal (long Count, bool IsExact) LeastSkippedBetween(Offset from, Offset upTo)
+    {
+        var (least, most) = BoundsByTransactions(from, upTo);
+        var isCleaned = from < Log.GapsBelow || from < _view.Tier?.Bounds.CleanedBelow;
+        return (
+            SkippedBetween(from, upTo, static (partition, from, upTo) =>
+                partition.BoundsByTransactions(from, upTo).Least
+            ),
+            least == most && !isCleaned && _producers.States is not null
+        );
+    }
+
+    private long SkippedBetween(Offset from, Offset upTo, Func<Partition, Offset, Offset, long> byTransactions)
     {
         var tier = _view.Tier;
         var local = Offset.Max(from, Offset.Min(tier?.ServedFrom ?? from, upTo));
         // In the cleaned part the log's own count has the markers and aborted records too.
         var cleaned = Offset.Max(local, Offset.Min(Log.GapsBelow, upTo));
-        return Math.Max(
-                from < local ? tier!.Remote.EstimateRemoved(from, local) : 0,
-                SkippedByTransactions(from, local)
-            )
-            + Math.Max(Log.EstimateRemoved(local, cleaned), SkippedByTransactions(local, cleaned))
-            + SkippedByTransactions(cleaned, upTo);
+        return Math.Max(from < local ? tier!.Remote.EstimateRemoved(from, local) : 0, byTransactions(this, from, local))
+            + Math.Max(Log.EstimateRemoved(local, cleaned), byTransactions(this, local, cleaned))
+            + byTransactions(this, cleaned, upTo);
+    }
+
+    private (long Least, long Most) BoundsByTransactions(Offset from, Offset upTo)
+    {
+        lock (_gate)
+        {
+            return _producers.States?.Transactions?.Skipped.BoundsBetween(from, upTo) ?? (0, 0);
+        }
     }
 
     void ILogListener.UpdateAbortIndexes(AbortIndexes folder)
@@ -185,6 +206,15 @@ public sealed partial class Partition
         lock (_gate)
         {
             return _producers.States?.Transactions?.Skipped.FirstOutside(from) ?? from;
+        }
+    }
+
+    /// <summary>The last offset before one that is not known to be a marker or an aborted record; -1 if none is.</summary>
+    internal long LastNotSkipped(Offset upTo)
+    {
+        lock (_gate)
+        {
+            return _producers.States?.Transactions?.Skipped.LastOutside(upTo) ?? upTo.Value - 1;
         }
     }
 

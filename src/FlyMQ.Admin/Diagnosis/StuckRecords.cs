@@ -108,7 +108,7 @@ internal static class StuckRecords
     {
         var (topic, partition) = (p.Log.Topic, p.Log.Partition);
         // Consumers fetch and commit many records at once, so the broker cannot tell which of them fails.
-        var last = Math.Max(offset, p.Log.End - 1);
+        var last = Math.Max(offset, p.Log.LastRecord ?? p.Log.End - 1);
         var shown = Math.Min(last - offset + 1, ShownRecords);
         var finding = new Finding(
             "stuck_record",

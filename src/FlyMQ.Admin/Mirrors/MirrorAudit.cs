@@ -14,12 +14,13 @@ namespace FlyMQ.Admin.Mirrors;
 internal static class MirrorAudit
 {
     /// <summary>Does nothing in a dry run.</summary>
+    /// <param name="command">Null if all is as the request asks.</param>
     /// <exception cref="ApiException">The change is refused.</exception>
     public static async Task ChangeAsync(
         AdminCall call,
         string mirror,
         string action,
-        MetadataCommand command,
+        MetadataCommand? command,
         IReadOnlyList<AuditChange> changes,
         IEnumerable<AclRule>? addedRules = null,
         IEnumerable<AclRule>? removedRules = null
@@ -44,10 +45,11 @@ internal static class MirrorAudit
             ];
         }
 
-        var result = await new AuditedChanges(call.Parts.Metadata, call.Parts.Audit).ProposeAsync(
-            command,
-            events,
-            call.Aborted
+        var audited = new AuditedChanges(call.Parts.Metadata, call.Parts.Audit);
+        var result = await (
+            command is null
+                ? audited.RecordUnchangedAsync(events, call.Aborted)
+                : audited.ProposeAsync(command, events, call.Aborted)
         );
         var isConflict = result.Error is ErrorCode.DuplicateResource or ErrorCode.InvalidUpdateVersion;
         ApiException.ThrowIf(

@@ -74,11 +74,14 @@ internal sealed record NodeReport(
     MirrorNodeReport? Mirror = null,
     IReadOnlyList<MirroredCommit>? Commits = null,
     SurveyReport? Survey = null,
-    IReadOnlyList<long?>? Counts = null
+    IReadOnlyList<RecordCount?>? Counts = null
 );
 
 /// <summary>The offsets of a partition from one, and before another. Only its leader answers with their records' number.</summary>
 internal sealed record RecordRange(string Topic, int Partition, long From, long To);
+
+/// <param name="IsUpperBound">True if there may be fewer.</param>
+internal sealed record RecordCount(long Records, bool IsUpperBound);
 
 /// <summary>A node's tiered replicas beside a stranger's catalog.</summary>
 /// <param name="Failure">Why they could not be compared, in a sentence.</param>

@@ -79,7 +79,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
         }
     }
 
-    private long? RecordsIn(RecordRange range)
+    private RecordCount? RecordsIn(RecordRange range)
     {
         if (
             backend.Broker.Partitions.Find(range.Topic, range.Partition)
@@ -93,7 +93,16 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
             Offset.Max(new(range.From), view.LogStartOffset),
             Offset.Min(new(range.To), view.HighWatermark)
         );
-        return from < to ? to - from - partition.SkippedBetween(from, to) : 0;
+        if (from >= to)
+        {
+            return new RecordCount(0, IsUpperBound: false);
+        }
+
+        var (skipped, isExact) = partition.LeastSkippedBetween(from, to);
+        // A restore brings no memory of markers and aborted records.
+        var isRestored = from < backend.Parts.Metadata.Image.PointerOrNull(partition.Id)?.RestoredEnd;
+        var records = Math.Max(0, to - from - skipped);
+        return new RecordCount(records, records > 0 && (isRestored || !isExact));
     }
 
     private NodeStatus Status()

@@ -124,7 +124,8 @@ internal static class ClusterRoutes
         if (controller is null && faults.LeaderDown > 0)
         {
             var message =
-                $"{faults.LeaderDown} of {partitions.Count} partitions have a leader that does not answer. "
+                $"{faults.LeaderDown} of {Diagnosis.Phrases.Count(partitions.Count, "partition")} "
+                + $"{(faults.LeaderDown == 1 ? "has" : "have")} a leader that does not answer. "
                 + "This node knows of no other.";
             problems.Insert(0, new HealthProblem(null, "leaders_down", message, Severe: true));
         }

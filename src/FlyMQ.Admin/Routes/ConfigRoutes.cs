@@ -1,7 +1,9 @@
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
@@ -144,19 +146,44 @@ internal static class ConfigRoutes
             c => c.Value is null ? null : Quantities.InUnitOf(c.Key, c.Value)
         );
         await call.CatchUpAsync();
-        var before = call.Image.ConfigsOf(resource);
+        var (before, after) = Foresee(call, resource, values);
         await call.AlterConfigsAsync(resource, values, node, subject);
         var changes = string.Join(
             ", ",
             values.Select(c => c.Value is null ? $"the default of {c.Key}" : $"{c.Key}={c.Value}")
         );
-        // Who sets a key of dead letters again becomes the user whose rights they need.
-        var mayChangeUser =
-            before.ContainsKey(ShareConfigs.DeadLetterUser)
-            && values.Keys.Any(key => key.Contains("deadletter", StringComparison.Ordinal));
-        return !mayChangeUser && values.All(c => before.GetValueOrDefault(c.Key) == c.Value?.Trim())
-            ? call.Unchanged($"{subject} has {changes} already")
-            : call.Changed(subject, $"given {changes}");
+        if (after.SequenceEqual(before))
+        {
+            return call.Unchanged($"{subject} has {changes} already");
+        }
+
+        var change = call.Changed(subject, $"given {changes}");
+        return DeadLetterRights.Handover(before, after) is (var last, var next)
+            ? change with
+            {
+                Summary =
+                    $"{change.Summary} Its dead letters {(call.DryRun ? "would" : "now")} need the rights of {next}, "
+                    + $"and no longer those of {last}.",
+            }
+            : change;
+    }
+
+    /// <summary>The stored keys before and after a change. Some keys make the caller the user of dead letters.</summary>
+    private static (IReadOnlyDictionary<string, string> Before, IReadOnlyDictionary<string, string> After) Foresee(
+        AdminCall call,
+        ConfigResource resource,
+        Dictionary<string, string?> values
+    )
+    {
+        var (image, table) = (call.Image, ConfigTable.Of(resource.Type)!);
+        var entries = values.Select(c =>
+            c.Value is null
+                ? new ConfigEntryChange(c.Key, ConfigOperation.Delete, null)
+                : new ConfigEntryChange(c.Key, ConfigOperation.Set, table.Canonical(c.Key, c.Value))
+        );
+        var change = new ConfigChange(resource, ReplaceAll: false, [.. entries]);
+        var before = image.ConfigsOf(resource);
+        return (before, DeadLetterRights.WithUser(change, image, call.Parts.Configs, call.Caller).ApplyTo(before));
     }
 
     private static async Task<Page<ConfigInfo>> DescribeAsync(AdminCall call, ConfigResource resource, int? node)

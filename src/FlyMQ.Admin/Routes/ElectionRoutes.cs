@@ -31,7 +31,10 @@ internal static class ElectionRoutes
                 ? Foresee(call.Image, due, body.Unclean)
                 : await HoldAsync(call, due, body.Unclean);
         var partitions = Describe(due, errors, after);
-        return new ElectionResult(call.DryRun, Summarize(partitions, body.Unclean, call.DryRun), partitions);
+        return new ElectionResult(call.DryRun, Summarize(partitions, body.Unclean, call.DryRun), partitions)
+        {
+            Unchanged = partitions.Count == 0,
+        };
     }
 
     private static List<Candidate> Due(ClusterImage image, HoldElection body) =>

@@ -2,6 +2,7 @@ using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Protocol.Messages.Configs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 
@@ -52,7 +53,7 @@ internal static class LogLevelRoutes
         }
 
         var levels = body.Levels.ToDictionary(l => l.Key, l => l.Value is null ? null : KafkaNameOf(l.Value));
-        var before = (await call.DescribeConfigsAsync(LoggersOf(node), node)).ToDictionary(l => l.Name, l => l.Value);
+        var before = (await call.DescribeConfigsAsync(LoggersOf(node), node)).ToDictionary(l => l.Name);
         try
         {
             await call.AlterConfigsAsync(LoggersOf(node), levels, node, $"Node {node}");
@@ -66,10 +67,17 @@ internal static class LogLevelRoutes
         }
 
         var changes = levels.Select(l => $"{(l.Value is null ? "the level of root" : OwnNameOf(l.Value))} for {l.Key}");
-        return levels.All(l => before.GetValueOrDefault(l.Key) == (l.Value ?? before[Root]))
+        return levels.All(l => before.TryGetValue(l.Key, out var logger) && Has(logger, l.Value))
             ? call.Unchanged($"Node {node} has {string.Join(", ", changes)} already")
             : call.Changed($"Node {node}", $"given {string.Join(", ", changes)}, until it restarts");
     }
+
+    /// <summary>A logger that is given the level which it inherits no longer follows the root.</summary>
+    /// <param name="level">Null for following the root.</param>
+    private static bool Has(DescribeConfigsResponse.DescribeConfigsResourceResult logger, string? level) =>
+        level is null
+            ? logger.Synonyms is [{ Name: Root }]
+            : logger.Value == level && (logger.Name == Root || logger.Synonyms is [{ Name: not Root }]);
 
     private static ConfigResource LoggersOf(int node) => new(ConfigResourceType.BrokerLogger, $"{node}");
 

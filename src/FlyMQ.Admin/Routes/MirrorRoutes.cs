@@ -152,9 +152,10 @@ internal static class MirrorRoutes
             );
         }
 
+        var isSame = settings == mirror.Settings;
         if (body with { Retry = null } != new ChangeMirror())
         {
-            var update = new UpdateMirror(Guid.NewGuid(), mirror.Id, mirror.Revision, settings);
+            var update = isSame ? null : new UpdateMirror(Guid.NewGuid(), mirror.Id, mirror.Revision, settings);
             await MirrorAudit.ChangeAsync(call, mirror.Name, "Alter", update, changes);
         }
 
@@ -162,7 +163,17 @@ internal static class MirrorRoutes
             body == new ChangeMirror(Paused: true) ? "paused"
             : body == new ChangeMirror(Paused: false) ? "resumed"
             : "changed";
-        return call.Changed($"The mirror {mirror.Name}", done);
+        return isSame && retried.Count == 0
+            ? call.Unchanged($"The mirror {mirror.Name} {StateOf(done)}")
+            : call.Changed($"The mirror {mirror.Name}", done);
+
+        static string StateOf(string done) =>
+            done switch
+            {
+                "paused" => "is paused already",
+                "resumed" => "is not paused",
+                _ => "has these settings already",
+            };
     }
 
     internal static async Task<ChangeResult> DeleteAsync(AdminCall call)

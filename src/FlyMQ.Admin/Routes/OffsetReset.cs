@@ -1,5 +1,4 @@
 using FlyMQ.Admin.Diagnosis;
-using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
@@ -66,6 +65,8 @@ internal static class OffsetReset
 
         // A share group's finished records come again, also if its lowest unfinished offset stays.
         var isUnchanged = !isShared && moves.TrueForAll(move => move.NewOffset == move.OldOffset);
+        // Before the commit, which gives the group other places.
+        var passed = isShared ? null : await PassedRecords.CountAsync(call, id, moves, logStarts);
         if (!call.DryRun)
         {
             await CommitAndRecordAsync(call, id, moves, isShared, isUnchanged);
@@ -78,21 +79,22 @@ internal static class OffsetReset
                 : null;
         var understood = Understood.Reset(body, to.Describe(call.Now), moves);
         understood = isShared ? $"{understood} {counts?.Describe() ?? ForQueues}" : understood;
-        List<RecordRange> passed =
+        string?[] sentences =
         [
-            .. from move in moves
-            where move.OldOffset is not null
-            select new RecordRange(move.Topic, move.Partition, move.OldOffset!.Value, move.NewOffset),
+            group is null ? Understood.NewGroup(call.DryRun) : null,
+            understood,
+            passed?.Doubt,
+            leftOut,
         ];
         return new ResetResult(call.DryRun, moves)
         {
-            Understood = leftOut is null ? understood : $"{understood} {leftOut}",
+            Understood = string.Join(' ', sentences.OfType<string>()),
+            CreatesGroup = group is null,
             LeftOut = leftOut,
             Unchanged = isUnchanged,
-            RecordsAgain = isShared
-                ? null
-                : await RecordCounts.SumAsync(call, passed.Select(r => r with { From = r.To, To = r.From })),
-            SkippedRecords = isShared ? null : await RecordCounts.SumAsync(call, passed),
+            RecordsAgain = passed?.Again.Records,
+            SkippedRecords = passed?.Skipped.Records,
+            UpperBound = passed is { Again.IsUpperBound: true } or { Skipped.IsUpperBound: true },
             FinishedJobsAgain = counts?.Finished,
             DeadJobsAgain = counts?.Dead,
             SkippedJobs = counts?.Skipped,
@@ -207,17 +209,17 @@ internal static class OffsetReset
             m.OldOffset?.ToString(),
             $"{m.NewOffset}"
         ));
+        // Committing an offset again would erase the metadata that the consumer has stored with it.
+        var moved = moves.FindAll(move => move.NewOffset != move.OldOffset);
         await GroupAudit.ChangeAsync(
             call,
             isUnchanged ? AuditType.RequestUnchanged : AuditType.GroupReset,
             id,
             changes,
             () =>
-                isShared
-                    ? ShareOffsets.ResetAsync(call, id, moves)
-                    : call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node =>
-                        CommitAsync(call, id, moves, node)
-                    )
+                isShared ? ShareOffsets.ResetAsync(call, id, moves)
+                : isUnchanged ? Task.CompletedTask
+                : call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, node => CommitAsync(call, id, moved, node))
         );
     }
 

@@ -29,7 +29,7 @@ internal static class PartitionProblems
         if (offline is [var first, ..])
         {
             var message =
-                $"{offline.Count} partitions have no leader. {first.Topic.Name}-{first.Index} "
+                $"{Partitions(offline.Count, "has", "have")} no leader. {first.Topic.Name}-{first.Index} "
                 + WaitOf(image, first.Topic.Partitions[first.Index]);
             yield return new HealthProblem(null, "partitions_offline", message, Severe: true);
         }
@@ -38,7 +38,7 @@ internal static class PartitionProblems
         {
             var partition = example.Topic.Partitions[example.Index];
             var message =
-                $"{refusing.Count} partitions refuse acks=all. {example.Topic.Name}-{example.Index} has fewer replicas in "
+                $"{Partitions(refusing.Count, "refuses", "refuse")} acks=all. {example.Topic.Name}-{example.Index} has fewer replicas in "
                 + $"sync than min.insync.replicas, and lacks {Nodes(partition.Replicas.Except(partition.Isr))}.";
             yield return new HealthProblem(null, "partitions_under_min_isr", message, Severe: true);
         }
@@ -60,6 +60,9 @@ internal static class PartitionProblems
                     + "records after an unclean stop. An unclean election goes on without waiting.",
         };
     }
+
+    private static string Partitions(int count, string singular, string plural) =>
+        count == 1 ? $"1 partition {singular}" : $"{count} partitions {plural}";
 
     private static string Nodes(IEnumerable<int> ids) => $"node {string.Join(" or ", ids.Order())}";
 }

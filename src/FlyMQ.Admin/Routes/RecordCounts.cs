@@ -7,8 +7,8 @@ namespace FlyMQ.Admin.Routes;
 /// <summary>Counts the records between offsets as a lag is counted: without markers, aborted and compacted records.</summary>
 internal static class RecordCounts
 {
-    /// <returns>The sum. Where no leader can tell, each offset counts.</returns>
-    public static async Task<long> SumAsync(AdminCall call, IEnumerable<RecordRange> asked)
+    /// <returns>The sum. Where no leader can tell, each offset counts, and it is an upper bound.</returns>
+    public static async Task<RecordCount> SumAsync(AdminCall call, IEnumerable<RecordRange> asked)
     {
         List<RecordRange> ranges = [.. asked.Where(range => range.From < range.To)];
         var canAsk = call.Cluster.Nodes.Count == 1 || MetadataVersions.Of(call.Image) >= MetadataVersions.DeadJobs;
@@ -16,6 +16,14 @@ internal static class RecordCounts
             canAsk && ranges.Count > 0
                 ? (await call.ReportsAsync(new ReportRequest(ReportKind.RecordCounts, Ranges: ranges))).Answers
                 : [];
-        return ranges.Select((range, i) => reports.Max(report => report.Counts![i]) ?? range.To - range.From).Sum();
+        List<RecordCount> counts =
+        [
+            .. ranges.Select(
+                (range, i) =>
+                    reports.Select(report => report.Counts![i]).MaxBy(count => count?.Records ?? -1)
+                    ?? new RecordCount(range.To - range.From, IsUpperBound: true)
+            ),
+        ];
+        return new RecordCount(counts.Sum(count => count.Records), counts.Exists(count => count.IsUpperBound));
     }
 }

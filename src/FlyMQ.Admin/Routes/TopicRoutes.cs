@@ -1,3 +1,4 @@
+using FlyMQ.Admin.Browsing;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
@@ -281,6 +282,9 @@ internal static class TopicRoutes
             call,
             partitions.Select(p => new RecordRange(topic.Name, p, starts[p], cuts[p]))
         );
+        var leftOut = body.BeforeTime is { } limit
+            ? await OlderRecords.DescribeAsync(call, topic, cuts, ends, limit)
+            : null;
         string? backedUpAt = null;
         if (!call.DryRun)
         {
@@ -292,8 +296,10 @@ internal static class TopicRoutes
         var before = body is { BeforeOffset: null, BeforeTime: null }
             ? null
             : new WrittenPosition(null, body.BeforeOffset, body.BeforeTime);
-        return new PurgeResult(call.DryRun, records, purged)
+        return new PurgeResult(call.DryRun, records.Records, purged)
         {
+            UpperBound = records.IsUpperBound,
+            LeftOut = leftOut,
             Unchanged = purged.TrueForAll(p => p.NewStartOffset == p.OldStartOffset),
             Understood = Understood.Purge(before?.Describe(call.Now)),
             WayBack = BackupRoute.WayBack(call, topic, isPurge: true, backedUpAt) is { } wayBack ? $"{wayBack}." : null,

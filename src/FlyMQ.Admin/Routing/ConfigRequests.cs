@@ -21,6 +21,7 @@ internal static class ConfigRequests
         {
             Resources = [new() { ResourceType = (sbyte)resource.Type, ResourceName = resource.Name }],
             IncludeDocumentation = true,
+            IncludeSynonyms = resource.Type == ConfigResourceType.BrokerLogger,
         };
         var result = (await call.Kafka.AskAsync(request, node)).Results[0];
         ApiException.ThrowIf(result.ErrorCode, $"The configuration of {resource.Name}", result.ErrorMessage);

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -13,7 +14,9 @@ internal static class ConfigAuditEvents
     public static AuditEvent Altered(ClusterImage image, ConfigChange change, AuditOrigin by)
     {
         var before = image.ConfigsOf(change.Resource);
-        return Altered(change.Resource, [.. Differences(change.Resource.Type, before, change.ApplyTo(before), [.. change.Entries.Select(e => e.Key)])], by);
+        var after = change.ApplyTo(before);
+        AuditChange[] handover = DeadLetterRights.Handover(before, after) is (var last, var next) ? [new(ShareConfigs.DeadLetterUser, last, next)] : [];
+        return Altered(change.Resource, [.. Differences(change.Resource.Type, before, after, [.. change.Entries.Select(e => e.Key)]), .. handover], by);
     }
 
     public static AuditEvent Altered(ConfigResource resource, IReadOnlyList<AuditChange> changes, AuditOrigin by) => new(

@@ -22,6 +22,9 @@ internal sealed record PartitionReading(
     double WaitSeconds
 )
 {
+    /// <summary>The last record that is neither a marker nor aborted; null if a node of an earlier release leads.</summary>
+    public long? LastRecord { get; init; }
+
     /// <summary>The time since the last committed record arrived; null if the log has none.</summary>
     public double? CommittedWaitSeconds { get; init; }
 

@@ -74,6 +74,7 @@ internal sealed class GroupReadings(
             lag?.ArrivalSeconds ?? 0
         )
         {
+            LastRecord = partition.LastNotSkipped(view.HighWatermark),
             CommittedWaitSeconds =
                 lag?.Committed is { } committed && place > view.LogStartOffset && place <= view.HighWatermark
                     ? arrivals.AgeOf(id, new Offset(committed - 1))

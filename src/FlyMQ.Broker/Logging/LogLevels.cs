@@ -50,6 +50,9 @@ public sealed class CategoryLevel
     /// <summary>The level that holds: the category's own, or else the root's, above which libraries stay.</summary>
     public LogLevel Value => _own is not Inherited and var own ? own : (LogLevel)Math.Max((int)_levels.Root, (int)_floor);
 
+    /// <summary>False while it follows the root.</summary>
+    internal bool IsSet => _own is not Inherited;
+
     public bool IsEnabled(LogLevel level) => level != LogLevel.None && level >= Value;
 
     public void Set(LogLevel level) => _own = level;

@@ -251,7 +251,12 @@ internal static class GroupCommands
         var summary = reset.Unchanged
             ? $"The offsets are there already. {Understood.NoChange}"
             : $"{(reset.DryRun ? "Would set" : "Set")} {Words.Count(reset.Partitions.Count, "offset")}.";
-        var report = new Report().Line(summary);
+        var report = new Report().Line(
+            summary + Effect("reads", reset.RecordsAgain, " again") + Effect("skips", reset.SkippedRecords, "")
+        );
+        report = reset is { CreatesGroup: true, DryRun: false }
+            ? report.Line(Understood.NewGroup(isDryRun: false))
+            : report;
         return new Answer(
             Json.Of(reset),
             grid,
@@ -261,6 +266,11 @@ internal static class GroupCommands
                 : report
             ).TableIfAny(grid)
         );
+
+        string Effect(string verb, long? records, string end) =>
+            records is > 0 and { } count
+                ? $" The group then {verb} {(reset.UpperBound ? "up to " : "")}{Words.Count(count, "record")}{end}."
+                : "";
     }
 
     private static Grid GroupGrid(IEnumerable<GroupInfo> groups) =>

@@ -286,10 +286,13 @@ internal static class TopicCommands
             ("old_start", p => p.OldStartOffset),
             ("new_start", p => p.NewStartOffset)
         );
+        var records = $"{(purge.UpperBound ? "up to " : "")}{Words.Count(purge.Records, "record")}";
+        var nothing = purge.LeftOut is null ? "There is no record to delete." : "No record can be deleted.";
         var summary = purge.Unchanged
-            ? $"There is no record to delete. {Understood.NoChange}"
-            : $"{(purge.DryRun ? "Would delete" : "Deleted")} {Words.Count(purge.Records, "record")}.";
+            ? $"{nothing} {Understood.NoChange}"
+            : $"{(purge.DryRun ? "Would delete" : "Deleted")} {records}.";
         var report = purge.DryRun ? new Report().Line(summary).Line(understood) : new Report().Line(summary);
+        report = purge.LeftOut is { } leftOut ? report.Line(leftOut) : report;
         report = purge is { Unchanged: false, WayBack: { } wayBack } ? report.Line(wayBack) : report;
         return new Answer(Json.Of(purge), grid, report.TableIfAny(grid));
     }

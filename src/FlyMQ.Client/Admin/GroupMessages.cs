@@ -111,7 +111,15 @@ public sealed record ResetResult(bool DryRun, IReadOnlyList<OffsetMove> Partitio
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Unchanged { get; init; }
 
-    /// <summary>Unless it is a share group: the records that are read again, in the partitions that had an offset.</summary>
+    /// <summary>True if the group did not exist. <see cref="Understood"/> begins with that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CreatesGroup { get; init; }
+
+    /// <summary>True if <see cref="RecordsAgain"/> or <see cref="SkippedRecords"/> is not exact, and may be less.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UpperBound { get; init; }
+
+    /// <summary>Unless it is a share group: the records that are read again, from where its lag begins.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? RecordsAgain { get; init; }
 

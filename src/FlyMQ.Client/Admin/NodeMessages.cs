@@ -20,7 +20,12 @@ internal sealed record HoldElection(
 );
 
 /// <param name="Partitions">Those that needed an election.</param>
-internal sealed record ElectionResult(bool DryRun, string Summary, IReadOnlyList<PartitionElection> Partitions);
+internal sealed record ElectionResult(bool DryRun, string Summary, IReadOnlyList<PartitionElection> Partitions)
+{
+    /// <summary>True if no partition needs an election.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
+}
 
 /// <param name="OldLeader">Null if the partition was offline.</param>
 /// <param name="Leader">Null if it still is.</param>

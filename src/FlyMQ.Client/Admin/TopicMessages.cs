@@ -132,6 +132,14 @@ public sealed record PurgeResult(bool DryRun, long Records, IReadOnlyList<Purged
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Unchanged { get; init; }
 
+    /// <summary>True if <see cref="Records"/> is not exact, and there may be fewer.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UpperBound { get; init; }
+
+    /// <summary>Sentences if records from before the time remain behind newer ones, or may.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LeftOut { get; init; }
+
     /// <summary>How the records can be restored from the bucket, in sentences. Null if they cannot.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WayBack { get; init; }

@@ -7,6 +7,9 @@ internal static class Understood
 {
     public const string NoChange = "Nothing changes.";
 
+    public static string NewGroup(bool isDryRun) =>
+        isDryRun ? "The group does not exist, and would be created." : "The group did not exist, and was created.";
+
     /// <param name="before">The position in words. Null for all records.</param>
     public static string Purge(string? before) =>
         before is null ? "This concerns all records." : $"This concerns the records before {before}.";

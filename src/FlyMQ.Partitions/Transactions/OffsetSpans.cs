@@ -52,6 +52,31 @@ internal sealed class OffsetSpans(int capacity)
         return count;
     }
 
+    /// <summary>The least and the most of its offsets that can lie from one to before another.</summary>
+    public (long Least, long Most) BoundsBetween(Offset from, Offset upTo)
+    {
+        var (least, most) = (0L, 0L);
+        foreach (var span in _spans)
+        {
+            var shared = Math.Max(0, Offset.Min(span.To, upTo) - Offset.Max(span.From, from));
+            least += Math.Max(0, span.Count - (span.To - span.From - shared));
+            most += Math.Min(span.Count, shared);
+        }
+
+        return (least, most);
+    }
+
+    /// <summary>The last offset before one that is not known to be in the set.</summary>
+    public long LastOutside(Offset upTo)
+    {
+        for (var at = _spans.Count - 1; at >= 0; at--)
+        {
+            upTo = _spans[at] is { IsDense: true } span && span.From < upTo && upTo <= span.To ? span.From : upTo;
+        }
+
+        return upTo.Value - 1;
+    }
+
     /// <summary>The first offset from one on that is not known to be in the set.</summary>
     public Offset FirstOutside(Offset offset)
     {

@@ -22,7 +22,10 @@ internal sealed class LoggerConfigs(LogLevels levels)
         (LogLevel.Trace, "TRACE"), (LogLevel.Debug, "DEBUG"), (LogLevel.Information, "INFO"), (LogLevel.Warning, "WARN"), (LogLevel.Error, "ERROR"), (LogLevel.Critical, "FATAL"),
     ];
 
-    public IEnumerable<ConfigEntry> Describe() => levels.Categories.Select(c => Entry(c.Name, c.Value)).Prepend(Entry(Root, levels.Root));
+    /// <summary>A category's synonym names the logger that has set its level: itself, or the root.</summary>
+    public IEnumerable<ConfigEntry> Describe() => levels.Categories
+        .Select(c => Entry(c.Name, c.Value) with { Synonyms = [new(c.IsSet ? c.Name : Root, NameOf(c.Value), ConfigSource.DynamicBrokerLogger)] })
+        .Prepend(Entry(Root, levels.Root));
 
     /// <summary>The error for the first level that cannot be changed as asked. None may be changed then.</summary>
     public (ErrorCode Error, string? Message) Judge(ConfigChange change)
@@ -44,9 +47,9 @@ internal sealed class LoggerConfigs(LogLevels levels)
         return (ErrorCode.None, null);
     }
 
-    /// <summary>The levels that hold now, and those that a judged change asks for. The new level is null where it is deleted.</summary>
+    /// <summary>The levels that are set now, and those that a judged change asks for. A level is null where the logger follows the root.</summary>
     public IReadOnlyList<AuditChange> Differences(ConfigChange change) =>
-        [.. change.Entries.Select(e => new AuditChange(e.Key, NameOf(e.Key == Root ? levels.Root : levels.Find(e.Key)!.Value), e.Operation == ConfigOperation.Set ? e.Value : null))];
+        [.. change.Entries.Select(e => new AuditChange(e.Key, OwnLevelOf(e.Key), e.Operation == ConfigOperation.Set ? e.Value : null))];
 
     /// <summary>Makes a change that <see cref="Judge(ConfigChange)"/> has accepted.</summary>
     public void Apply(ConfigChange change)
@@ -56,6 +59,9 @@ internal sealed class LoggerConfigs(LogLevels levels)
             Apply(entry);
         }
     }
+
+    private string? OwnLevelOf(string logger) =>
+        logger == Root ? NameOf(levels.Root) : levels.Find(logger) is { IsSet: true } category ? NameOf(category.Value) : null;
 
     private (ErrorCode Error, string? Message) Judge(ConfigEntryChange entry) => entry.Operation switch
     {

@@ -85,6 +85,18 @@ public sealed class LagDiagnosisTests
     }
 
     [Fact]
+    public void The_marker_behind_a_stuck_record_is_no_second_suspect()
+    {
+        var standing = Standing(0, Anna);
+        var alone = standing with { Log = standing.Log with { End = 42, Records = 1, LastRecord = 40 } };
+
+        var cause = Diagnose([alone, KeepingUp(1, Anna)]).Causes[0];
+
+        Assert.Equal(40, cause.LastOffset);
+        Assert.Equal("flymq-cli groups reset billing --topic orders:0 --to 41", cause.Commands[^1]);
+    }
+
+    [Fact]
     public void A_stuck_record_stays_named_after_its_consumer_is_stopped_until_the_group_is_reset()
     {
         var stopped = Stopped(Standing(0, reader: null, waited: 700));

@@ -39,7 +39,7 @@ public sealed class PartitionProblemsTests
 
         Assert.Equal(
             [
-                "partitions_under_min_isr: 1 partitions refuse acks=all. orders-0 has fewer replicas in sync than min.insync.replicas, and lacks node 2.",
+                "partitions_under_min_isr: 1 partition refuses acks=all. orders-0 has fewer replicas in sync than min.insync.replicas, and lacks node 2.",
             ],
             Problems
         );
@@ -50,7 +50,7 @@ public sealed class PartitionProblemsTests
     {
         Fence(1);
         Fence(2);
-        Assert.Equal(["partitions_offline: 1 partitions have no leader. orders-0 waits for node 1 or 2."], Problems);
+        Assert.Equal(["partitions_offline: 1 partition has no leader. orders-0 waits for node 1 or 2."], Problems);
 
         Register(1, hasCrashed: true);
 

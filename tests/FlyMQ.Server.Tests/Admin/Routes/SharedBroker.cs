@@ -34,6 +34,13 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
         string folder,
         ILoggerFactory loggers,
         params (string, string)[] settings
+    ) => StartAsync(folder, loggers, new LogLevels(LogLevel.None), settings);
+
+    public static Task<IRunningBroker> StartAsync(
+        string folder,
+        ILoggerFactory loggers,
+        LogLevels levels,
+        params (string, string)[] settings
     ) =>
         BrokerHost.StartAsync(
             Loading.Accepted(
@@ -50,7 +57,7 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
                 ]
             ),
             loggers,
-            new LogLevels(LogLevel.None),
+            levels,
             new BrokerWatch(TimeProvider.System),
             Assert.Fail,
             CancellationToken.None

@@ -237,7 +237,16 @@ internal static class AdminSamples
                 new(ReportKind.RecordCounts, Ranges: [new("orders", 1, 10, 300)]),
                 NodeJson.Default.ReportRequest
             ),
-            Json($"{Answer}-RecordCounts", new NodeReport(2, Counts: [280, null]), NodeJson.Default.NodeReport),
+            Json(
+                $"{Answer}-RecordCounts",
+                new NodeReport(2, Counts: [new(280, IsUpperBound: true), null]),
+                NodeJson.Default.NodeReport
+            ),
+            Json(
+                $"{Answer}-LastRecord",
+                new NodeReport(2, Reading: new([new("orders", 1, 10, 400, 300, 99, 1.5) { LastRecord = 398 }], [])),
+                NodeJson.Default.NodeReport
+            ),
             Json($"{Request}-MirroredShares", MirroredShares, NodeJson.Default.ReportRequest),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
             Json(

@@ -8,9 +8,22 @@ import { fill, h } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { reload } from '../lib/router.js';
 
-/** @typedef {{records: number, understood: string, unchanged?: boolean, way_back?: string}} Purge */
+/**
+ * @typedef {object} Purge
+ * @property {number} records
+ * @property {string} understood
+ * @property {boolean} [unchanged]
+ * @property {boolean} [upper_bound]
+ * @property {string} [left_out]
+ * @property {string} [way_back]
+ */
 
-const NOTHING = 'There is no record to delete. Nothing changes.';
+/** @param {Purge} purge */
+const nothing = (purge) =>
+  `${purge.left_out ? 'No record can be deleted.' : 'There is no record to delete.'} Nothing changes.`;
+
+/** @param {Purge} purge */
+const recordsOf = (purge) => `${purge.upper_bound ? 'up to ' : ''}${plural(purge.records, 'record')}`;
 
 /**
  * Deletes a topic's records: all, or those before an offset or a time. The button works only after a dry run.
@@ -59,8 +72,8 @@ export function openPurge(name) {
     name,
     submit: 'Purge topic',
     async action() {
-      const { records, unchanged } = await purge(false);
-      toast(unchanged ? NOTHING : `Deleted ${plural(records, 'record')}`);
+      const done = await purge(false);
+      toast(done.unchanged ? nothing(done) : `Deleted ${recordsOf(done)}`);
       reload();
     },
   });
@@ -72,12 +85,14 @@ export function openPurge(name) {
  * @param {Purge} purge
  * @param {boolean} isAll
  */
-const planOf = ({ records, understood, unchanged, way_back: wayBack }, isAll) =>
-  unchanged
-    ? notice('info', `${understood} ${NOTHING}`)
+const planOf = (purge, isAll) => [
+  purge.unchanged
+    ? notice('info', `${purge.understood} ${nothing(purge)}`)
     : notice(
         'warn',
-        h('b', {}, `This deletes ${plural(records, 'record')}. `),
-        isAll ? 'It also deletes those that arrive until you confirm.' : understood,
-        ` ${wayBack ?? 'It cannot be undone.'}`,
-      );
+        h('b', {}, `This deletes ${recordsOf(purge)}. `),
+        isAll ? 'It also deletes those that arrive until you confirm.' : purge.understood,
+        ` ${purge.way_back ?? 'It cannot be undone.'}`,
+      ),
+  purge.left_out && notice('warn', purge.left_out),
+];

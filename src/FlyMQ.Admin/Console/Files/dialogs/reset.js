@@ -82,10 +82,12 @@ const distanceOf = (move) => (move.old_offset === null ? 0 : move.new_offset - m
 const effectOnJobs = ({ understood, finished_jobs_again: finished, dead_jobs_again: dead, skipped_jobs: skipped }) =>
   notice(finished + dead + skipped === 0 ? 'info' : 'warn', understood);
 
-function effectOnOffsets({ understood, partitions, unchanged, records_again: again, skipped_records: skipped }) {
+function effectOnOffsets(reset) {
+  const { understood, partitions, unchanged, records_again: again, skipped_records: skipped } = reset;
+  const bound = reset.upper_bound ? 'up to ' : '';
   const effects = [
-    again > 0 && `read ${plural(again, 'record')} again`,
-    skipped > 0 && `skip ${plural(skipped, 'record')}`,
+    again > 0 && `read ${bound}${plural(again, 'record')} again`,
+    skipped > 0 && `skip ${bound}${plural(skipped, 'record')}`,
   ].filter(Boolean);
   const first = partitions.filter((move) => move.old_offset === null).length;
   const sentences = [
