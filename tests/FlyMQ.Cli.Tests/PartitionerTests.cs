@@ -59,6 +59,29 @@ public sealed class PartitionerTests(SharedBroker broker)
         Assert.Equal([$"anna {home}"], PlacesIn("ledgers"));
     }
 
+    [Fact]
+    public async Task Keys_behind_the_first_page_are_compared_and_counted()
+    {
+        string[] keys = [.. Enumerable.Range(1, 20).Select(i => $"k{i}")];
+        var lines = string.Concat(keys.Select(key => $"{key}:v\n"));
+        await broker.RunAsync("topics create paged --partitions 2 --config cleanup.policy=compact");
+        await broker.RunAsync("produce paged --key-separator : --partition 0", lines);
+        await broker.RunAsync(
+            "produce paged --key-separator : --partition 0",
+            string.Concat(Enumerable.Range(0, 12).Select(i => $"large{i}:{new string('x', 900_000)}\n"))
+        );
+
+        var run = await broker.RunAsync("produce paged --key-separator :", lines);
+
+        var strays = PlacesIn("paged").Count(place => place.EndsWith(" 1", StringComparison.Ordinal));
+        Assert.InRange(strays, 6, keys.Length);
+        Assert.EndsWith(
+            $"At least {strays} keys of this input have a record in another partition.",
+            run.Error.Trim(),
+            StringComparison.Ordinal
+        );
+    }
+
     private Task<DeliveryResult<byte[]?, byte[]?>> WriteAsync(string topic, string key, string value) =>
         broker.Producer.ProduceAsync(
             topic,

@@ -36,6 +36,18 @@ public sealed class SecurityTests(SharedBroker broker)
         Assert.DoesNotContain("anna", users);
     }
 
+    [Theory]
+    [InlineData("--principal anonymous --topic unmatched", "ANONYMOUS, in capitals")]
+    [InlineData("--principal admin --topic unmatched", "User:admin is a super user")]
+    [InlineData("--principal bob --topic subject:unmatched-value", "Write the topic unmatched.")]
+    [InlineData("--principal bob --topic subject:unmatched-key --prefixed", "Write the topic unmatched.")]
+    public async Task A_denial_that_never_matches_is_refused(string options, string advice)
+    {
+        (await broker.TryAsync($"acls add --deny --operation read {options}")).FailedWith(advice);
+
+        Assert.DoesNotContain("unmatched", (await broker.RunAsync("acls list")).Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Rules_are_added_listed_and_deleted()
     {

@@ -7,6 +7,8 @@ namespace FlyMQ.Registry.Tests;
 public sealed class LookUpTests(SharedRegistry shared)
 {
     private const string Masking = "'ruleSet':{'domainRules':[{'name':'mask','tags':['PAN','PII']}]}",
+        Stored =
+            "'ruleSet':{'domainRules':[{'kind':'TRANSFORM','mode':'WRITEREAD','name':'mask','tags':['PAN','PII']}]}",
         Owner = "'metadata':{'properties':{'owner':'shop'}}",
         Json = "'schemaType':'JSON'",
         Protobuf = "'schemaType':'PROTOBUF'";
@@ -34,7 +36,7 @@ public sealed class LookUpTests(SharedRegistry shared)
         var second = await RegisterAsync(RecordOf(_name, "a"));
         var third = await RegisterAsync(RecordOf(_name, "a"), "'ruleSet':{}");
 
-        Assert.Contains($"{Owner},{Masking},'schema'", second.Short, StringComparison.Ordinal);
+        Assert.Contains($"{Owner},{Stored},'schema'", second.Short, StringComparison.Ordinal);
         Assert.Contains($"{Owner},'schema'", third.Short, StringComparison.Ordinal);
         Assert.Equal((2, 3), (second.Version, third.Version));
     }

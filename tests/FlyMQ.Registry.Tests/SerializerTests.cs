@@ -132,6 +132,31 @@ public sealed class SerializerTests(SharedRegistry shared)
     }
 
     [Fact]
+    public async Task Rules_and_metadata_are_accepted_as_the_client_writes_them()
+    {
+        using var registry = NewClient();
+        static Rule RuleOf(string name, RuleKind kind, RuleMode mode) =>
+            new(name, kind, mode, "CEL", new HashSet<string> { "PII" }, new Dictionary<string, string> { ["a"] = "b" });
+        var schema = new Confluent.SchemaRegistry.Schema("\"string\"", SchemaType.Avro)
+        {
+            Metadata = new(
+                new Dictionary<string, ISet<string>> { ["a"] = new HashSet<string> { "PII" } },
+                new Dictionary<string, string> { ["owner"] = "shop" },
+                new HashSet<string> { "owner" }
+            ),
+            RuleSet = new(
+                [RuleOf("up", RuleKind.Transform, RuleMode.UpDown)],
+                [RuleOf("check", RuleKind.Condition, RuleMode.WriteRead)]
+            ),
+        };
+
+        await registry.RegisterSchemaAsync(_topic, schema);
+
+        var rule = Assert.Single((await registry.GetLatestSchemaAsync(_topic)).RuleSet.DomainRules);
+        Assert.Equal(("check", RuleKind.Condition, RuleMode.WriteRead), (rule.Name, rule.Kind, rule.Mode));
+    }
+
+    [Fact]
     public async Task The_client_of_the_registry_reads_every_answer()
     {
         using var registry = NewClient();

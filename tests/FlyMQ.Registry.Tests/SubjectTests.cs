@@ -124,7 +124,7 @@ public sealed class SubjectTests(SharedRegistry shared)
 
         Assert.Equal(plain.Id, (await _registry.RegisterAsync(_name, RecordOf(_name))).Id);
         Assert.Contains(
-            "'metadata':{'properties':{'owner':'a','v':'1'}},'ruleSet':{'domainRules':[{'name':'r'}]}",
+            "'metadata':{'properties':{'owner':'a','v':'1'}},'ruleSet':{'domainRules':[{'kind':'TRANSFORM','mode':'WRITEREAD','name':'r'}]}",
             marked.Short,
             StringComparison.Ordinal
         );

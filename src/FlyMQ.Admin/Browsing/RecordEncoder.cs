@@ -26,6 +26,12 @@ internal sealed class RecordEncoder(AdminCall call)
         "boolean"
     );
 
+    private static readonly QueryParameter IgnoresRules = new(
+        "ignore_rules",
+        "Encodes with a version that has rules for writing. They are not run, so nothing is masked or encrypted.",
+        "boolean"
+    );
+
     private readonly ValueWork _work = new();
     private long _bytes;
 
@@ -40,10 +46,13 @@ internal sealed class RecordEncoder(AdminCall call)
                 ]
         ),
         InHeader,
+        IgnoresRules,
     ];
 
     public static bool IsAskedFor(AdminCall call) =>
-        Array.Exists(Parameters, one => one == InHeader ? call.Flag(one.Name) : call.Text(one.Name) is not null);
+        Array.Exists(Parameters, one =>
+            one == InHeader || one == IgnoresRules ? call.Flag(one.Name) : call.Text(one.Name) is not null
+        );
 
     /// <returns>All records, encoded.</returns>
     /// <exception cref="ApiException">One does not fit, or they are too many.</exception>
@@ -173,6 +182,15 @@ internal sealed class RecordEncoder(AdminCall call)
         if (message is not null && (SchemaFormat)stored.Format != SchemaFormat.Protobuf)
         {
             throw ApiException.Bad($"Only Protobuf has messages, and {name} is of another format.");
+        }
+
+        if (!call.Flag(IgnoresRules.Name) && Attachments.WriteRuleIn(stored.RuleSet) is { } rule)
+        {
+            throw ApiException.Bad(
+                $"Serializers run the rule {SchemaException.Quote(rule)} of {name} before they write. FlyMQ runs no rules, "
+                    + "so what they mask or encrypt would be stored in clear. Produce with a serializer, or ignore the rules: "
+                    + "with --ignore-rules, ignore_rules=true, or the console's checkbox."
+            );
         }
 
         SchemaId id = call.Flag(InHeader.Name)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using FlyMQ.Schemas;
 
@@ -37,11 +38,10 @@ internal static class Attachments
             tags.Select(path => path.Key).ToList().ForEach(path => SortSet(tags, path));
         }
 
-        foreach (var rule in rules.SelectMany(phase => phase.Value as JsonArray ?? []).OfType<JsonObject>())
+        foreach (var rule in RulesOf(rules))
         {
             SortSet(rule, "tags");
-            rule["kind"] ??= "TRANSFORM";
-            rule["mode"] ??= "WRITEREAD";
+            AddDefaults(rule);
             rule["disabled"] ??= false;
             RemoveEmpty(rule);
         }
@@ -50,14 +50,52 @@ internal static class Attachments
             + JsonText.Print(RemoveEmpty(rules), sortsKeys: true);
     }
 
+    /// <summary>The rule set with each rule's kind and mode. Node's serializers skip a rule that lacks them.</summary>
+    public static string? WithDefaults(string? ruleSet)
+    {
+        if (Parse(ruleSet) is not { } rules)
+        {
+            return null;
+        }
+
+        RulesOf(rules).ForEach(AddDefaults);
+        return JsonText.Print(rules, sortsKeys: true);
+    }
+
+    /// <summary>The name of the first rule that serializers run before they write; null if there is none.</summary>
+    public static string? WriteRuleIn(string? ruleSet) =>
+        Parse(ruleSet) is { } rules && JsonText.StringOf(rules["enableAt"]) != "NONE"
+            ? RulesOf(rules)
+                .Where(rule =>
+                    JsonText.KindOf(rule["disabled"]) != JsonValueKind.True
+                    && JsonText.StringOf(rule["mode"]) is not ("READ" or "UPGRADE" or "DOWNGRADE" or "UPDOWN")
+                )
+                .Select(rule => JsonText.StringOf(rule["name"]) ?? "")
+                .FirstOrDefault()
+            : null;
+
     /// <summary>Whether a value is one that clients write for what is not set.</summary>
     public static bool IsEmpty(JsonNode? value) =>
         value is null or JsonObject { Count: 0 } or JsonArray { Count: 0 } || JsonText.StringOf(value) == "";
 
-    private static JsonObject? Parse(string? text) =>
+    public static JsonObject? Parse(string? text) =>
         text is null ? null : JsonText.Parse(text, Budget.ToParse()) as JsonObject;
 
     private static JsonObject? PropertiesOf(JsonObject? metadata) => metadata?["properties"] as JsonObject;
+
+    private static List<JsonObject> RulesOf(JsonObject ruleSet) =>
+        [.. ruleSet.SelectMany(phase => phase.Value as JsonArray ?? []).OfType<JsonObject>()];
+
+    private static void AddDefaults(JsonObject rule)
+    {
+        foreach (var (field, usual) in new[] { ("kind", "TRANSFORM"), ("mode", "WRITEREAD") })
+        {
+            if (IsEmpty(rule[field]))
+            {
+                rule[field] = usual;
+            }
+        }
+    }
 
     private static void SortSet(JsonObject owner, string key)
     {

@@ -21,6 +21,12 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
     /// </summary>
     public required IReadOnlyList<(Guid Fingerprint, Guid Attached)> Readings { get; init; }
 
+    /// <summary>What is mistyped in the metadata or the rules that the request brings.</summary>
+    public string? Mistake { get; init; }
+
+    /// <inheritdoc cref="SchemaRequest.SetsLatestOf"/>
+    public bool SetsLatest { get; init; }
+
     /// <summary>Finds the versions that a request refers to. It does not parse.</summary>
     /// <exception cref="RegistryError">One does not exist.</exception>
     public static ImmutableArray<StoredReference> ReferencesOf(SchemaImage image, SchemaRequest request) =>
@@ -59,6 +65,7 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
         SubjectImage? subject = null
     )
     {
+        sent = isImport ? sent : sent.WithRuleDefaults();
         var request = isImport || subject is null ? sent : sent.In(image, subject);
         var parsed = Parse(image, request, references);
         var isDescriptor = parsed is ProtobufSchema && ProtobufSchema.IsDescriptor(request.Text);
@@ -93,6 +100,8 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
         return new Candidate(isImport ? AsImported(image, request, schema, bytes) : schema, parsed.Flaw, normalize)
         {
             Meaning = SchemaMeaning.Of(parsed, sent.Metadata, sent.RuleSet),
+            Mistake = isImport ? null : AttachmentMistakes.In(sent),
+            SetsLatest = !isImport && subject is not null && sent.SetsLatestOf(subject),
             Readings =
             [
                 .. new[] { sent, request }
@@ -111,7 +120,7 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
 
     /// <summary>Why it cannot be newly registered; null if it can. No setting lets an option of Protobuf be lost.</summary>
     public string? FlawUnder(RegistrySettings settings) =>
-        settings.ValidatesNewSchemas || Schema.Format == (byte)SchemaFormat.Protobuf ? Flaw : null;
+        Mistake ?? (settings.ValidatesNewSchemas || Schema.Format == (byte)SchemaFormat.Protobuf ? Flaw : null);
 
     /// <summary>The reasons why it may not follow a version. It is parsed from its stored form, so that nothing is stored that cannot be read again.</summary>
     /// <param name="version">Null if the subject has none.</param>

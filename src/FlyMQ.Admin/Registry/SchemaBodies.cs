@@ -9,7 +9,11 @@ internal static class SchemaBodies
 {
     private const int MaxAttachedTokens = 10_000;
 
-    public static SchemaRequest RequestOf(NewSchema body) => SchemaRequest.Read(FieldsOf(body));
+    public static SchemaRequest RequestOf(NewSchema body) =>
+        SchemaRequest.Read(FieldsOf(body)) with
+        {
+            IsOfOperator = true,
+        };
 
     public static SchemaRequest RequestOf(ImportSchema body)
     {

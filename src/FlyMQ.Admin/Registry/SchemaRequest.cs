@@ -5,7 +5,7 @@ using FlyMQ.Schemas;
 
 namespace FlyMQ.Admin.Registry;
 
-/// <summary>The body of a request that brings a schema. Fields that are not known are ignored.</summary>
+/// <summary>The body of a request that brings a schema. Fields that are not known are ignored, unless they look like rules or metadata.</summary>
 internal sealed record SchemaRequest(SchemaFormat Format, string Text)
 {
     /// <summary>The most characters of <c>metadata</c>, and of <c>ruleSet</c>.</summary>
@@ -27,6 +27,11 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
     /// <summary>The same for its rules. A producer that knows no rules must not remove one that encrypts.</summary>
     public bool InheritsRuleSet { get; init; }
 
+    /// <summary>It has come through the admin API, which no serializer uses.</summary>
+    public bool IsOfOperator { get; init; }
+
+    public bool BringsAttachments => !InheritsMetadata || !InheritsRuleSet;
+
     public int? Id { get; init; }
 
     public int? Version { get; init; }
@@ -39,6 +44,11 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
         RegistrySettings.RequireUnset(body, field =>
             field is "schemaTagsToAdd" or "schemaTagsToRemove" or "propagateSchemaTags"
         );
+        if (AttachmentMistakes.InBody(body) is { } mistake)
+        {
+            throw Invalid(mistake);
+        }
+
         return new(
             TextOf(body, "schemaType") is not { Length: > 0 } type
                 ? SchemaFormat.Avro
@@ -77,6 +87,20 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
                 RuleSet = InheritsRuleSet ? stored.RuleSet : RuleSet,
             }
             : this;
+
+    /// <inheritdoc cref="Attachments.WithDefaults"/>
+    public SchemaRequest WithRuleDefaults() =>
+        this with
+        {
+            RuleSet = WithinLimit("ruleSet", Attachments.WithDefaults(RuleSet)),
+        };
+
+    /// <summary>
+    /// Whether the latest version is to have the metadata and rules that it brings. A serializer sends those of its own
+    /// version at each start, and must never undo a newer rule. So it takes an operator, or the next version's number.
+    /// </summary>
+    public bool SetsLatestOf(SubjectImage subject) =>
+        BringsAttachments && (IsOfOperator || Version == subject.Versions.Keys.LastOrDefault() + 1L);
 
     private static RegistryError Invalid(string message) => new(RegistryError.InvalidSchema, message);
 
@@ -136,14 +160,14 @@ internal sealed record SchemaRequest(SchemaFormat Format, string Text)
             sortsKeys: true,
             first: ""
         );
-        return text.Add("}").Finish() switch
-        {
-            "{}" => null,
-            { Length: <= MaxAttachedChars } printed => printed,
-            _ => throw new RegistryError(
+        return WithinLimit(field, text.Add("}").Finish() is not "{}" and var printed ? printed : null);
+    }
+
+    private static string? WithinLimit(string field, string? text) =>
+        text is { Length: > MaxAttachedChars }
+            ? throw new RegistryError(
                 RegistryError.TooLarge,
                 $"The field \"{field}\" has more than {MaxAttachedChars} characters."
-            ),
-        };
-    }
+            )
+            : text;
 }

@@ -12,12 +12,34 @@ internal sealed class VersionSearch(SchemaWork work)
     // A stored schema is parsed for the first search that needs it. Its entry goes when no image has it any more.
     private readonly ConditionalWeakTable<StoredSchema, SchemaMeaning> _meanings = [];
 
+    /// <returns>Null if there is none, or if the request changes the metadata or the rules of the latest.</returns>
+    public async Task<SchemaVersion?> FindAsync(
+        Candidate candidate,
+        RegistrySettings settings,
+        SearchPurpose purpose,
+        CancellationToken cancellation
+    )
+    {
+        var found = await AmongAllAsync(candidate, settings, purpose, cancellation).ConfigureAwait(false);
+        if (found is null || purpose != SearchPurpose.Registration || !candidate.SetsLatest)
+        {
+            return found;
+        }
+
+        var latest = settings.Image.SubjectOf(settings.Subject!).Live.Last();
+        var stored = settings.Image.Schemas[latest.Id];
+        var meaning = await MeaningAsync(settings.Image, stored, cancellation).ConfigureAwait(false);
+        var hasText = MayMean(candidate.Schema, stored) && meaning.Text is { } text && text == candidate.Meaning.Text;
+        return !hasText ? found
+            : meaning.Attached == candidate.Readings[^1].Attached ? latest
+            : null;
+    }
+
     /// <summary>
     /// Prefers a live version, then one with the metadata and rules as they were sent to one with the inherited ones, then
     /// the request's own spelling, then the newest.
     /// </summary>
-    /// <returns>Null if there is none.</returns>
-    public async Task<SchemaVersion?> FindAsync(
+    private async Task<SchemaVersion?> AmongAllAsync(
         Candidate candidate,
         RegistrySettings settings,
         SearchPurpose purpose,

@@ -67,7 +67,7 @@ internal static class AclRoutes
         // The handler would create the other rules.
         var problems = creations
             .Select(AclMapping.RuleOf)
-            .Select(rule => AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, call.Image));
+            .Select(rule => AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, call.Image, call.Parts.Authorizer));
         foreach (var problem in problems.OfType<string>())
         {
             throw ApiException.Of(ErrorCode.InvalidRequest, About, problem);

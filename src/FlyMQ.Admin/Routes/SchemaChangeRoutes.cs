@@ -70,7 +70,18 @@ internal static class SchemaChangeRoutes
     {
         var settings = await SettingsAsync(call);
         var request = await RequestAsync(call, settings, body);
-        return AnswerOf(call, await call.Registry.Registrations.RegisterAsync(CallerOf(call), request, settings));
+        var registration = await call.Registry.Registrations.RegisterAsync(CallerOf(call), request, settings);
+        var (answer, latest) = (
+            AnswerOf(call, registration),
+            registration.Image.SubjectOf(call.Subject).Live.LastOrDefault()
+        );
+        return request.BringsAttachments && !registration.IsNew && latest?.Number > registration.Version.Number
+            ? answer with
+            {
+                Summary =
+                    $"{answer.Summary} The latest, version {latest.Number}, has another schema, and keeps its rules and metadata.",
+            }
+            : answer;
     }
 
     internal static async Task<RegisteredSchema> ImportAsync(AdminCall call, ImportSchema body)

@@ -17,8 +17,12 @@ internal static class EncodingOptions
         "--schema-in-header",
         "A header names the schema. Else its id stands in front of the key or value."
     );
+    private static readonly Option<bool> IgnoreRules = Inputs.Flag(
+        "--ignore-rules",
+        "Encodes with a schema that has rules for writing. They are not run, so nothing is masked or encrypted."
+    );
 
-    public static IEnumerable<Option> All => [Encode, .. Value.All, .. Key.All, InHeader];
+    public static IEnumerable<Option> All => [Encode, .. Value.All, .. Key.All, InHeader, IgnoreRules];
 
     /// <summary>Adds the schemas to a path. Null if nothing is encoded.</summary>
     /// <exception cref="IOException">An option could have no effect.</exception>
@@ -26,9 +30,13 @@ internal static class EncodingOptions
     {
         var usual = run.Get(Encode) ? $"{run.Get(Names.Topic)}-value" : null;
         var asked = Key.AddTo(Value.AddTo(path, run, usual), run, usualSubject: null);
-        return asked != path ? asked.With("schema_in_header", run.Get(InHeader))
-            : run.Get(InHeader)
-                ? throw new IOException("--schema-in-header needs --encode, --value-subject or --key-subject.")
+        if (asked != path)
+        {
+            return asked.With("schema_in_header", run.Get(InHeader)).With("ignore_rules", run.Get(IgnoreRules));
+        }
+
+        return Array.Find([InHeader, IgnoreRules], flag => run.Get(flag)) is { } idle
+            ? throw new IOException($"{idle.Name} needs --encode, --value-subject or --key-subject.")
             : null;
     }
 

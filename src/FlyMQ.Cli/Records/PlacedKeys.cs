@@ -1,13 +1,14 @@
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
+using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 
 /// <summary>
-/// Looks for the keys that <c>produce</c> places in the other partitions of a compacted topic, and warns once, before
-/// the key is written. Compaction stays within a partition, so a record elsewhere is neither replaced nor deleted.
+/// Looks for the keys that <c>produce</c> places in the other partitions of a compacted topic, warns before the
+/// first is written, and counts them. Compaction stays within a partition, so a record elsewhere is neither replaced nor deleted.
 /// </summary>
 internal sealed class PlacedKeys(Invocation run, Action<string> warn)
 {
@@ -18,7 +19,13 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
     private const int MaxKeyBytes = 1024,
         MaxPartitions = 500;
 
+    /// <summary>The broker reads the values too, and nobody waits for gigabytes of them.</summary>
+    private const long MaxScannedBytes = 256 << 20;
+
     private readonly List<(byte[] Key, int Partition)> _keys = [];
+
+    /// <summary>The keys that live in another partition. Each is among the newest records, or was searched for.</summary>
+    private readonly HashSet<(string?, string?)> _strays = [];
 
     /// <summary>The partitions in which the keys of the newest records live. Null before the first check.</summary>
     private ILookup<(string?, string?), int>? _homes;
@@ -39,10 +46,9 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
     {
         try
         {
-            if (_keys.Count > 0 && await WarningAsync() is { } warning)
+            if (_keys.Count > 0)
             {
-                _isDone = true;
-                warn(warning);
+                await CompareAsync();
             }
         }
         catch (ApiException error)
@@ -55,7 +61,16 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
         _keys.Clear();
     }
 
-    private async Task<string?> WarningAsync()
+    /// <summary>Says how many keys were found, if the warning has not named them all.</summary>
+    public void TellCount()
+    {
+        if (_strays.Count > 1)
+        {
+            warn($"At least {Words.Count(_strays.Count, "key")} of this input have a record in another partition.");
+        }
+    }
+
+    private async Task CompareAsync()
     {
         if (_homes is null)
         {
@@ -63,7 +78,7 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
             if (topic is not { Compacted: true, Partitions: > 1 } || !topic.Operations.Contains("Read"))
             {
                 _isDone = true;
-                return null;
+                return;
             }
 
             (_homes, _partitions) = (await HomesAsync(), topic.Partitions);
@@ -73,7 +88,7 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
         {
             foreach (var home in _homes[RecordBytes.ToText(key)].Where(home => home != partition))
             {
-                return WarningOf(key, partition, home, _partitions);
+                AddStray(key, partition, home);
             }
         }
 
@@ -81,26 +96,46 @@ internal sealed class PlacedKeys(Invocation run, Action<string> warn)
         foreach (var (key, partition) in searchable.Take(SearchedKeys - _searches))
         {
             _searches++;
-            if (await FindAsync(run, key, partition, _partitions) is { } found)
+            if (
+                !_strays.Contains(RecordBytes.ToText(key))
+                && await FindAsync(run, key, partition, _partitions) is { } found
+            )
             {
-                return WarningOf(key, partition, found.Partition, _partitions);
+                AddStray(key, partition, found.Partition);
             }
         }
+    }
 
-        return null;
+    private void AddStray(byte[] key, int chosen, int found)
+    {
+        if (_strays.Add(RecordBytes.ToText(key)) && _strays.Count == 1)
+        {
+            warn(WarningOf(key, chosen, found, _partitions));
+        }
     }
 
     private async Task<ILookup<(string?, string?), int>> HomesAsync()
     {
-        var page = await run.Api.GetAsync<RecordPage>(
-            TopicCommands
-                .PathOf(run, "records")
-                .With("order", "desc")
-                .With("limit", AdminCalls.MaxPerPage)
-                .With("max_value_bytes", 0)
+        var path = TopicCommands.PathOf(run, "records").With("order", "desc").With("max_value_bytes", 0);
+        List<RecordInfo> records = [];
+        RecordPage? page = null;
+        var bytes = 0L;
+        do
+        {
+            page = await run.Api.GetAsync<RecordPage>(
+                path.With("limit", AdminCalls.MaxPerPage - records.Count).With("cursor", page?.Next)
+            );
+            records.AddRange(page.Records.Select(record => record with { Headers = [] }));
+            bytes += page.ScannedBytes;
+            // With an offline partition, the pages have no end.
+        } while (
+            page is { End: false, ScannedRecords: > 0 }
+            && records.Count < AdminCalls.MaxPerPage
+            && bytes < MaxScannedBytes
         );
-        return page
-            .Records.DistinctBy(record => (record.Key, record.KeyEncoding, record.Partition))
+
+        return records
+            .DistinctBy(record => (record.Key, record.KeyEncoding, record.Partition))
             .Where(newest => newest.Value is not null)
             .ToLookup(record => (record.Key, record.KeyEncoding), record => record.Partition);
     }

@@ -73,6 +73,10 @@ internal static class ProduceCommand
             Tell(Summary());
             throw;
         }
+        finally
+        {
+            keys.TellCount();
+        }
 
         progress.Clear();
         run.Show(

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace FlyMQ.Client.Admin;
 
 /// <summary>A subject of the schema registry.</summary>
@@ -37,6 +39,7 @@ internal sealed record SchemaReference(string Name, string Subject, int? Version
 /// <param name="Type">Null to have it told from the text.</param>
 /// <param name="Metadata">A JSON object as a text. Null for that of the latest version.</param>
 /// <param name="RuleSet">The same.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record NewSchema(
     string Schema,
     string? Type = null,
@@ -46,6 +49,7 @@ internal sealed record NewSchema(
 );
 
 /// <summary>A version as another registry has it.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ImportSchema(
     int Version,
     int Id,

@@ -48,7 +48,22 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
 
     private const long SecondsTo2100 = 4_102_444_800;
 
-    private static readonly string[] CompactDates = ["yyyyMMdd", "yyyyMMddHHmmss"];
+    private static readonly string[] CompactDates =
+    [
+        "yyyyMM",
+        "yyyyMMdd",
+        "yyyyMMddHH",
+        "yyyyMMddHHmm",
+        "yyyyMMddHHmmss",
+        "yyyyMMddHHmmssfff",
+        "yyMMdd",
+        "yyMMddHHmm",
+        "yyMMddHHmmss",
+        "ddMMyy",
+        "MMddyy",
+        "ddMMyyyy",
+        "MMddyyyy",
+    ];
 
     private static readonly long[] NanosOfUnits = [Instants.NanosOfSecond, 1_000_000, 1000, 1];
 
@@ -58,37 +73,53 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
 
     private bool IsLocal => IsDate || Name.StartsWith("local", StringComparison.Ordinal);
 
-    /// <summary>Null outside the years 1 to 9999.</summary>
+    /// <summary>Outside the years 1 to 9999 it is null, or the number with its unit if that would be refused alone.</summary>
     public string? Print(long units) =>
-        Instants.Print((Int128)units * NanosOfUnit, IsLocal)?[..^(IsDate ? Midnight.Length : 0)];
+        Instants.Print((Int128)units * NanosOfUnit, IsLocal)?[..^(IsDate ? Midnight.Length : 0)]
+        ?? (LooksLikeOtherTime(units) ? string.Create(CultureInfo.InvariantCulture, $"{units} {Unit}") : null);
 
-    /// <summary>Null if the text is no time, or is more exact than the unit.</summary>
-    public long? Parse(string? text) =>
-        Instants.Parse(IsDate ? text + Midnight : text, IsLocal) is { } nanos
-        && Int128.DivRem(nanos, NanosOfUnit) is var (units, rest)
-        && rest == 0
-        && units == (long)units
+    /// <summary>Null if the text is neither a time nor a number with its unit, or is more exact than the unit.</summary>
+    public long? Parse(string? text)
+    {
+        if (text?.Split(' ', 2) is [var digits, var unit] && unit == Unit)
+        {
+            return long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+                ? number
+                : null;
+        }
+
+        return
+            Instants.Parse(IsDate ? text + Midnight : text, IsLocal) is { } nanos
+            && Int128.DivRem(nanos, NanosOfUnit) is var (units, rest)
+            && rest == 0
+            && units == (long)units
             ? (long)units
             : null;
+    }
 
     /// <summary>
     /// Whether a number is more likely a date like 20270108, or a time of 2001 to 2099 in another unit. In this unit it
-    /// would be in 1970, or in a far future.
+    /// would be in the last century, or in a far future.
     /// </summary>
     public bool LooksLikeOtherTime(long number)
     {
         var digits = number.ToString(CultureInfo.InvariantCulture);
-        if (
-            DateTime.TryParseExact(
-                digits,
-                CompactDates,
-                CultureInfo.InvariantCulture,
-                DateTimeStyles.None,
-                out var date
-            ) && date.Year is >= 1900 and < 2100
-        )
+        foreach (var format in CompactDates)
         {
-            return true;
+            if (
+                format.Length == digits.Length
+                && DateTime.TryParseExact(
+                    digits,
+                    format,
+                    CultureInfo.InvariantCulture,
+                    DateTimeStyles.None,
+                    out var date
+                )
+                && date.Year is >= 1900 and < 2100
+            )
+            {
+                return true;
+            }
         }
 
         // The largest int often stands for "never".
@@ -98,7 +129,8 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
             );
     }
 
-    public override string ToString() => $"{Name}, such as \"{Print(0)}\" or a number of {Unit} since 1970";
+    public override string ToString() =>
+        $"{Name}, such as \"{Print(0)}\" or a number of {Unit} since 1970 (as \"N {Unit}\" if it looks like another time)";
 }
 
 /// <summary>A whole number in two's complement, the highest byte first, of which the last digits are a fraction.</summary>

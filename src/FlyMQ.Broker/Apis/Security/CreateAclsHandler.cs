@@ -80,7 +80,7 @@ internal sealed class CreateAclsHandler(IMetadataQuorum metadata, AclChanges cha
 
     private (AclRule Rule, Result Result) Judge(AclRule rule)
     {
-        var problem = AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, metadata.Image);
+        var problem = AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, metadata.Image, authorizer);
         return (rule, new Result { ErrorCode = problem is null ? ErrorCode.None : ErrorCode.InvalidRequest, ErrorMessage = problem });
     }
 }

@@ -5,6 +5,7 @@ using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Quotas;
+using FlyMQ.Metadata.Schemas;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Users;
@@ -21,8 +22,13 @@ internal static partial class NameMistakes
     private const string UserPrefix = Principal.UserType + ":";
 
     /// <param name="image">A user that exists can log in, whatever its name looks like.</param>
-    public static string? InRule(AclRule rule, ClusterImage image) =>
-        InPrincipal(rule.Principal, image) ?? InResource(rule) ?? InOperation(rule) ?? InHost(rule.Host);
+    /// <param name="authorizer">Knows the super users. Null if they are not known.</param>
+    public static string? InRule(AclRule rule, ClusterImage image, Authorizer? authorizer = null) =>
+        InPrincipal(rule.Principal, image)
+        ?? InResource(rule)
+        ?? InOperation(rule)
+        ?? InHost(rule.Host)
+        ?? InDenial(rule, authorizer);
 
     /// <inheritdoc cref="InRule"/>
     public static string? InUser(string name, ClusterImage image) =>
@@ -42,6 +48,7 @@ internal static partial class NameMistakes
         var clientId = entity.ClientId ?? "";
         return InQuotaName(QuotaTypes.User, user)
             ?? InUserName(user)
+            ?? InAnonymous(user)
             ?? InQuotaName(QuotaTypes.ClientId, clientId)
             ?? InBlanks("client id", clientId);
     }
@@ -70,9 +77,19 @@ internal static partial class NameMistakes
                 $"A rule has one principal, and \"{text}\" is a list. Add one for each user.",
             _ when IsPattern(name) =>
                 $"No client is \"{text}\", because a principal is no pattern. Add a rule for each user, or for {UserPrefix}*.",
-            _ => InUserName(name),
+            _ => InUserName(name) ?? InAnonymous(name),
         };
     }
+
+    private static string? InAnonymous(string name) =>
+        name != Principal.Anonymous.Name && name.Equals(Principal.Anonymous.Name, StringComparison.OrdinalIgnoreCase)
+            ? $"There is no user \"{name}\". A client that has not logged in is {Principal.Anonymous.Name}, in capitals."
+            : null;
+
+    private static string? InDenial(AclRule rule, Authorizer? authorizer) =>
+        rule.Permission == AclPermission.Deny && authorizer?.IsSuperUser(Principal.Parse(rule.Principal)) == true
+            ? $"{rule.Principal} is a super user, whom no rule denies anything. Take it out of authorization.super_users first."
+            : null;
 
     private static string? InUserName(string name) =>
         name switch
@@ -98,6 +115,13 @@ internal static partial class NameMistakes
             _ when InBlanks("name", name) is { } blanks => blanks,
             [.., '*'] => $"The * in \"{name}\" is no wildcard. Use --prefixed, or the pattern type Prefixed, "
                 + $"with \"{name.TrimEnd('*')}\".",
+            // An allowed prefix may be meant for longer names.
+            _ when rule.ResourceType == AclResourceType.Topic
+                    && !isTopic
+                    && (!isPrefix || rule.Permission == AclPermission.Deny)
+                    && FollowedSubjects.TopicOf(name[AclIndex.SubjectPrefix.Length..]) is { } topic =>
+                $"The subjects {topic}-key and {topic}-value have the rights of their topic, so \"{name}\" matches neither. "
+                    + $"Write the topic {topic}.",
             _ when isTopic && name.Contains(',') =>
                 $"A rule has one topic, and \"{name}\" is a list. Add one for each.",
             _ when isTopic && (name.Length > TopicNames.MaxLength || !name.All(TopicNames.IsAllowed)) =>

@@ -96,7 +96,7 @@ export async function openProduce(topic, original = { key: null, value: '', head
 
     const header = record.headers.findLast(isOfSchema);
     const { records, error } = await send('POST', path`topics/${name}/encode`, {
-      query: { ...schema, schema_in_header: Boolean(header) },
+      query: { ...schema, schema_in_header: Boolean(header), ignore_rules: schemas[part].ignoresRules() || null },
       body: { records: [inBase64({ key: null, value: null, [part]: bytes })] },
     });
     if (error) throw new Error(error);

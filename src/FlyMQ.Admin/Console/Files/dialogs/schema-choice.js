@@ -6,6 +6,7 @@ import { h } from '../lib/dom.js';
  * @typedef {object} SchemaChoice
  * @property {HTMLElement} element
  * @property {() => Record<string, string>} read Gives the parameters of the API.
+ * @property {() => boolean} ignoresRules Whether the user wants it encoded although its rules are not run.
  * @property {() => boolean} isChanged Whether the user has chosen something else than at first.
  * @property {(topic: string, encoding: Encoding|null) => void} suggest Starts anew for a topic, unless the user has typed a subject.
  */
@@ -53,11 +54,15 @@ export function schemaChoice(part, topic, encoding) {
   const version = input(`${part}_version`, { type: 'number', min: 1, placeholder: 'latest' });
   const message = input(`${part}_message`, { placeholder: 'first' });
   const inputs = /** @type {HTMLInputElement[]} */ ([subject, version, message]);
+  const rules = checkbox(
+    `${part}_ignore_rules`,
+    `Ignore the schema's rules: nothing in the ${part} is masked or encrypted`,
+  );
+  const ignoring = /** @type {HTMLInputElement} */ (rules.firstChild);
   const fields = h(
-    'div.fields',
-    field('Subject', subject),
-    field('Version', version),
-    field('Message of Protobuf', message),
+    'div',
+    h('div.fields', field('Subject', subject), field('Version', version), field('Message of Protobuf', message)),
+    rules,
   );
 
   /** @param {boolean} on */
@@ -78,6 +83,7 @@ export function schemaChoice(part, topic, encoding) {
     const values = [given?.subject ?? `${name}-${part}`, given?.version ?? '', given?.message ?? ''];
     inputs.forEach((control, i) => (control.value = String(values[i])));
     /** @type {HTMLInputElement} */ (box.firstChild).checked = given !== null;
+    ignoring.checked = false;
     show(given !== null);
     first = JSON.stringify(read());
     suggested = inputs[0].value;
@@ -91,5 +97,5 @@ export function schemaChoice(part, topic, encoding) {
 
   let suggested = '';
   start(topic, encoding);
-  return { element: h('div', box, fields), read, isChanged, suggest };
+  return { element: h('div', box, fields), read, isChanged, suggest, ignoresRules: () => ignoring.checked };
 }
