@@ -53,7 +53,9 @@ public sealed class JavaQueueWorkers
     public async Task A_running_worker_gets_all_jobs_of_a_topic_that_is_created_again_and_of_added_partitions()
     {
         JavaHelper.Require();
-        await using var queue = new ClusterQueue(await ClusterProcesses.StartAsync());
+        // Otherwise the worker may create the topic before the test does.
+        Dictionary<string, string> flags = new() { ["topics.auto_create"] = "false" };
+        await using var queue = new ClusterQueue(await ClusterProcesses.StartAsync(flags));
         await queue.CreateTopicAsync();
 
         // The worker then finds the new topic long before its next heartbeat.
