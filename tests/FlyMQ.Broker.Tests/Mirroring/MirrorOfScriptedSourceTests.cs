@@ -127,8 +127,6 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
             await _target.ReachesAsync(4);
             Assert.Equal(MirroredPartition.Sound, _target.Mark![0]);
         }
-
-        static byte[] InEpoch(int epoch, byte[] batch) => Changed(batch, h => h with { LeaderEpoch = new(epoch) });
     }
 
     [Theory]
@@ -292,6 +290,8 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
 
         Assert.Equal(3, await _here.AppendAsync(Topic, Batches.Of("own")));
     }
+
+    private static byte[] InEpoch(int epoch, byte[] batch) => Changed(batch, h => h with { LeaderEpoch = new(epoch) });
 
     private static byte[] At(long offset, params string[] values)
     {
