@@ -103,6 +103,7 @@ internal sealed record SchemaSettings(
 /// <summary>A field that is null stays as it is. With <c>default</c> it is inherited again.</summary>
 /// <param name="Normalize"><c>true</c>, <c>false</c> or <c>default</c>.</param>
 /// <param name="Validate">The same.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeSchemaSettings(
     string? Compatibility = null,
     string? Policy = null,
