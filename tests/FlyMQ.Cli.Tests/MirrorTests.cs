@@ -19,7 +19,8 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
         await source.CreateAsync("moved.a", 2, "one", "two");
         await source.CreateAsync("moved.b", 1, "three");
         await source.Admin.AlterConsumerGroupOffsetsAsync([new("odd\e[2J", [new("moved.a", 0, 1)])]);
-        var create = $"mirror create old --properties {Properties(SharedBroker.Password)} --topics moved.*";
+        var create =
+            $"mirror create old --properties {Properties(SharedBroker.Password)} --topics moved.* --groups odd.*";
 
         var plan = await _target.RunAsync($"{create} --dry-run");
         Assert.Contains(plan.Rows, row => row.StartsWith("moved.a 2 2 ", StringComparison.Ordinal));

@@ -88,7 +88,7 @@ public sealed class TruthfulSearchTests(SharedBroker broker)
     [Fact]
     public async Task Bytes_and_JSON_are_found_as_they_are_shown()
     {
-        await broker.CreateAsync("shown");
+        await broker.CreateAsync("as-shown");
         foreach (
             var message in new Message<byte[]?, byte[]?>[]
             {
@@ -103,7 +103,7 @@ public sealed class TruthfulSearchTests(SharedBroker broker)
             }
         )
         {
-            await broker.Producer.ProduceAsync("shown", message, TestContext.Current.CancellationToken);
+            await broker.Producer.ProduceAsync("as-shown", message, TestContext.Current.CancellationToken);
         }
 
         (string Options, string Offsets)[] cases =
@@ -131,7 +131,7 @@ public sealed class TruthfulSearchTests(SharedBroker broker)
         List<(string, string)> found = [];
         foreach (var (options, _) in cases)
         {
-            var lines = (await broker.RunAsync($"consume shown -o json {options}")).Lines;
+            var lines = (await broker.RunAsync($"consume as-shown -o json {options}")).Lines;
             found.Add((options, string.Join(' ', lines.Select(line => JsonElement.Parse(line).GetProperty("offset")))));
         }
 

@@ -1,4 +1,5 @@
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Sharing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
@@ -158,7 +159,7 @@ internal static class ConfigRoutes
         }
 
         var change = call.Changed(subject, $"given {changes}");
-        return DeadLetterRights.Handover(before, after) is (var last, var next)
+        return ConfigAuditEvents.Handover(before, after) is (var last, var next)
             ? change with
             {
                 Summary =

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -15,8 +14,22 @@ internal static class ConfigAuditEvents
     {
         var before = image.ConfigsOf(change.Resource);
         var after = change.ApplyTo(before);
-        AuditChange[] handover = DeadLetterRights.Handover(before, after) is (var last, var next) ? [new(ShareConfigs.DeadLetterUser, last, next)] : [];
+        AuditChange[] handover = Handover(before, after) is (var last, var next) ? [new(ShareConfigs.DeadLetterUser, last, next)] : [];
         return Altered(change.Resource, [.. Differences(change.Resource.Type, before, after, [.. change.Entries.Select(e => e.Key)]), .. handover], by);
+    }
+
+    /// <summary>The dead letters' users before and after a change of a group's keys, in words. Null unless one replaces another.</summary>
+    public static (string Last, string Next)? Handover(
+        IReadOnlyDictionary<string, string> before,
+        IReadOnlyDictionary<string, string> after
+    )
+    {
+        return NameIn(before) is { } last && NameIn(after) is { } next && last != next ? (last, next) : null;
+
+        static string? NameIn(IReadOnlyDictionary<string, string> keys) =>
+            keys.GetValueOrDefault(ShareConfigs.DeadLetterUser)?.Split(' ', 4) is [_, var address, _, var principal]
+                ? $"{principal} from {address}"
+                : null;
     }
 
     public static AuditEvent Altered(ConfigResource resource, IReadOnlyList<AuditChange> changes, AuditOrigin by) => new(

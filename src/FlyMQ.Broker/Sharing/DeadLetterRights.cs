@@ -71,20 +71,6 @@ internal static class DeadLetterRights
             };
     }
 
-    /// <summary>The users before and after a change of a group's keys, in words. Null unless one replaces another.</summary>
-    public static (string Last, string Next)? Handover(
-        IReadOnlyDictionary<string, string> before,
-        IReadOnlyDictionary<string, string> after
-    )
-    {
-        return NameIn(before) is { } last && NameIn(after) is { } next && last != next ? (last, next) : null;
-
-        static string? NameIn(IReadOnlyDictionary<string, string> keys) =>
-            keys.GetValueOrDefault(ShareConfigs.DeadLetterUser)?.Split(' ', 4) is [_, var address, _, var principal]
-                ? $"{principal} from {address}"
-                : null;
-    }
-
     /// <summary>The reason why the letters of a group's records in one topic may not be written now; null if they may.</summary>
     public static string? Problem(string group, string source, string topic, ShareParts parts)
     {

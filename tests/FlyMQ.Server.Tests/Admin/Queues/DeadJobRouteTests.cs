@@ -102,17 +102,17 @@ public sealed class DeadJobRouteTests(SharedBroker shared)
         await using var queue = await NewAsync("d.rights");
         await queue.ProduceAsync(0, ("a", 0));
         await RejectAsync(queue, 1);
-        await _api.ChangeAsync("PUT users/dora", new SetPassword(Api.Password));
-        using var dora = new Api(shared.Broker.AdminPort, "dora");
+        await _api.ChangeAsync("PUT users/dagmar", new SetPassword(Api.Password));
+        using var dagmar = new Api(shared.Broker.AdminPort, "dagmar");
         Task AllowAsync(string type, string operation) =>
-            _api.AskAsync<AclChange>("POST acls", new CreateAcls([new("User:dora", type, "d.rights", operation)]));
+            _api.AskAsync<AclChange>("POST acls", new CreateAcls([new("User:dagmar", type, "d.rights", operation)]));
 
         await AllowAsync("Group", "Read");
-        await dora.RefusesAsync("GET groups/d.rights/dead", null, 403, "may not describe");
+        await dagmar.RefusesAsync("GET groups/d.rights/dead", null, 403, "may not describe");
         await AllowAsync("Topic", "Describe");
-        await dora.RefusesAsync("POST groups/d.rights/dead/discard", new ChooseDeadJobs(), 403, "Read");
+        await dagmar.RefusesAsync("POST groups/d.rights/dead/discard", new ChooseDeadJobs(), 403, "Read");
 
-        Assert.Equal(["0@0 rejected#1"], await ListAsync(dora, "d.rights"));
+        Assert.Equal(["0@0 rejected#1"], await ListAsync(dagmar, "d.rights"));
     }
 
     /// <summary>Pages through the list, and writes <c>0@2 rejected#1</c> for a job, or <c>0@2+1 deleted gone</c> for two without records.</summary>

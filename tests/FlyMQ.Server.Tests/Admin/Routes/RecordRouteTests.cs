@@ -298,7 +298,7 @@ public sealed class RecordRouteTests(SharedBroker shared)
                 ("""{"value": "a", "value_encoding": "hex"}""", "The encoding hex is unknown"),
                 ("""{"partition": 1}""", "no partition 1"),
                 ("""{"value": "a", "truncated": true}""", "truncated"),
-                ("""{"value": 1}""", "$.records[1].value"),
+                ("""{"value": 1}""", "records[1].value has to be a text"),
                 ("""{"valeu": "a"}""", "valeu"),
                 ("null", "is null"),
             }
