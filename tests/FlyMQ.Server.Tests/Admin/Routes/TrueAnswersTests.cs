@@ -218,7 +218,7 @@ public sealed class TrueAnswersTests(SharedBroker shared)
         Assert.Multiple(
             () => Assert.Equal([null, null, null], verified.Trails.Select(trail => trail.Problem)),
             () => Assert.Contains("audit-without-node-3.csv", $"{export.Content.Headers.ContentDisposition}"),
-            () => Assert.Equal(1, listed.ExitCode)
+            () => Assert.Contains("because they did not answer: 3", listed.Error)
         );
     }
 
