@@ -44,7 +44,7 @@ public sealed class ConsoleLateGroup
 
         await tab.Button("Skip the record").ClickAsync();
         await tab.Dialog.Locator("tr", new() { HasText = "order 14" }).ClickAsync();
-        await tab.SaveAsync("says-skip-choice");
+        await tab.SaveAsync("skip-choice");
         await tab.Dialog.Locator("[type=submit]").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("Stop its consumers first.");
         await Expect(tab.Dialog.Locator("[name=offset]")).ToHaveValueAsync("15");
@@ -54,7 +54,7 @@ public sealed class ConsoleLateGroup
 
         // The button stays for longer than the consumer's last attempt counts as recent.
         await Expect(tab.Main).ToContainTextAsync(new Regex(@"left ([2-5]\d s|\d+ min)"));
-        await tab.SaveAsync("says-skip-stopped");
+        await tab.SaveAsync("skip-stopped");
         await tab.Button("Skip the record").ClickAsync();
         await tab.Dialog.GetByLabel("Offset of the bad record").FillAsync("12");
         await tab.Dialog.Locator("[type=submit]").ClickAsync();

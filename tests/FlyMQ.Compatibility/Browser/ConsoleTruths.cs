@@ -27,11 +27,11 @@ public sealed class ConsoleTruths
         await Expect(tab.Figure("Lag")).ToHaveTextAsync("3");
         await Expect(tab.Main.Locator(".finding").First).ToContainTextAsync("no members");
         await Expect(tab.Main).Not.ToContainTextAsync("keeps up");
-        await tab.SaveAsync("says-group-never-committed");
+        await tab.SaveAsync("group-never-committed");
         await tab.Button("Reset offsets").ClickAsync();
         await tab.Dialog.Locator("[name=to]").SelectOptionAsync("latest");
         await Expect(tab.Dialog).ToContainTextAsync("2 partitions will get a first offset.");
-        await tab.SaveAsync("says-reset-first-offsets");
+        await tab.SaveAsync("reset-first-offsets");
         await tab.SubmitDialogAsync();
         Assert.Equal(3, await kafka.CommittedAsync("crasher", "orders"));
         await tab.Button("Reset offsets").ClickAsync();
@@ -63,7 +63,7 @@ public sealed class ConsoleTruths
         await tab.Dialog.Locator("[name=retention]").FillAsync("30");
         await tab.Page.Keyboard.PressAsync("Enter");
         await Expect(tab.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("Give the retention a unit");
-        await tab.SaveAsync("says-create-topic");
+        await tab.SaveAsync("create-topic");
         await tab.Dialog.Locator("[name=retention]").FillAsync("30d");
         await tab.Page.Keyboard.PressAsync("Enter");
         await Expect(tab.Dialog).ToHaveCountAsync(0);
@@ -75,7 +75,7 @@ public sealed class ConsoleTruths
         await tab.Dialog.GetByLabel("Value").FillAsync("2x");
         await tab.Page.Keyboard.PressAsync("Enter");
         await Expect(tab.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("or a time such as 2d");
-        await tab.SaveAsync("says-config-refused");
+        await tab.SaveAsync("config-refused");
         await tab.Dialog.GetByLabel("Value").FillAsync("30d");
         await tab.Page.Keyboard.PressAsync("Enter");
         await Expect(tab.Page.Locator(".toasts")).ToContainTextAsync("already. Nothing changes.");
@@ -89,7 +89,7 @@ public sealed class ConsoleTruths
         await tab.GoToAsync("schemas");
         await tab.Main.GetByRole(AriaRole.Button, new() { Name = "settings" }).First.ClickAsync();
         await tab.Dialog.Locator("[name=validate]").SelectOptionAsync("false");
-        await tab.SaveAsync("says-schema-settings");
+        await tab.SaveAsync("schema-settings");
         await tab.SubmitDialogAsync();
         await Expect(tab.Page.Locator(".toasts")).ToContainTextAsync("validate=false");
     }
@@ -117,7 +117,7 @@ public sealed class ConsoleTruths
             await tab.Dialog.Locator($"[name={kind}]").FillAsync(text);
             await Expect(tab.Dialog).ToContainTextAsync(preview);
             await tab.Dialog.GetByLabel("to confirm").FillAsync("orders");
-            await tab.SaveAsync($"says-purge-{kind}");
+            await tab.SaveAsync($"purge-{kind}");
             await tab.SubmitDialogAsync();
             Assert.Equal(left, kafka.Read("orders").Select(record => record.Value[0]));
         }
@@ -145,7 +145,7 @@ public sealed class ConsoleTruths
         Assert.Equal("audit-without-node-3.csv", export.SuggestedFilename);
         await Expect(tab.Main).ToContainTextAsync("The export lacks the events of node 3");
         await Expect(tab.Main).ToContainTextAsync("The trail has no lines yet.");
-        await tab.SaveAsync("says-audit");
+        await tab.SaveAsync("audit");
     }
 
     private static async Task HangAsync(BrokerProcess broker, ConsoleTab tab)
@@ -159,7 +159,7 @@ public sealed class ConsoleTruths
             await Expect(tab.Page.Locator(".health-link")).ToContainTextAsync("No answer");
             await Expect(tab.Main).ToContainTextAsync("The page shows what it said at");
             await Expect(fine).ToHaveCountAsync(0);
-            await tab.SaveAsync("says-hanging");
+            await tab.SaveAsync("hanging");
         }
         finally
         {
@@ -202,12 +202,12 @@ public sealed class ConsoleTruths
 
         await tab.GoToAsync("groups");
         await Expect(tab.Rows("crasher")).ToContainTextAsync("Unknown");
-        await tab.SaveAsync("says-groups-hidden");
+        await tab.SaveAsync("groups-hidden");
         await tab.FollowAsync("crasher");
         await Expect(tab.Figure("Lag")).ToHaveTextAsync("Unknown");
         await Expect(tab.Main).ToContainTextAsync("No offsets that you may see");
         await Expect(tab.Main).Not.ToContainTextAsync("keeps up");
-        await tab.SaveAsync("says-group-hidden");
+        await tab.SaveAsync("group-hidden");
     }
 
     private static void Crash(string bootstrap, string group)

@@ -45,7 +45,7 @@ export function createShell(onLogOut) {
   async function refresh(signal) {
     const show = (badge) => update(health, h('span.version', `v${me.version}`), badge);
     try {
-      await loadMe();
+      await loadMe(promptly());
       showMenu();
       const cluster = mayOnCluster('Describe') && (await get('cluster', null, AbortSignal.any([signal, promptly()])));
       show(cluster && h('a', { href: href(['cluster']) }, healthBadge(cluster.status)));
