@@ -64,7 +64,17 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
 
         var late = await RegisterAsync(registry, "orders.jobs-value", "\"long\"");
         await StepAsync("stop");
-        await MirrorAsync(flymq[3], "promote", "old");
+        var promotion = await RunAsync(flymq[3], ["promote", "old"]);
+        // While a node was dead, compaction may have taken the batch by which its successor compares the logs.
+        if (
+            promotion.Error.Contains("of orders.compacted: Compaction or retention had taken", StringComparison.Ordinal)
+        )
+        {
+            await MirrorAsync(flymq[3], "retry", "old", "--topic", "orders.compacted");
+            promotion = await RunAsync(flymq[3], ["promote", "old"]);
+        }
+
+        promotion.Succeeded();
         await StepAsync("compare");
         await StepAsync("go on");
         Assert.Equal("\"string\"", await SchemaAsync(flymq[1], early));
