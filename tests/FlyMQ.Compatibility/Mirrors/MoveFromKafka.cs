@@ -66,9 +66,7 @@ public sealed class MoveFromKafka(ITestOutputHelper output)
         await StepAsync("stop");
         var promotion = await RunAsync(flymq[3], ["promote", "old"]);
         // While a node was dead, compaction may have taken the batch by which its successor compares the logs.
-        if (
-            promotion.Error.Contains("of orders.compacted: Compaction or retention had taken", StringComparison.Ordinal)
-        )
+        if (promotion.Error.Contains("could not be compared", StringComparison.Ordinal))
         {
             await MirrorAsync(flymq[3], "retry", "old", "--topic", "orders.compacted");
             promotion = await RunAsync(flymq[3], ["promote", "old"]);
