@@ -117,7 +117,7 @@ public sealed class RuleTests(SharedBroker broker) : IDisposable
     }
 
     [Fact]
-    public async Task On_the_registrys_port_only_the_next_number_brings_older_rules_back()
+    public async Task On_the_registrys_port_only_the_next_number_takes_a_rule_away()
     {
         await RegisterAsync("");
         await RegisterAsync($"'ruleSet':{Masking}");
@@ -131,10 +131,54 @@ public sealed class RuleTests(SharedBroker broker) : IDisposable
 
         Assert.Equal(3, (await RegisterAsync("'ruleSet':{},'version':3")).Version);
         Assert.Equal(3, (await RegisterAsync("'ruleSet':{},'version':3")).Version);
-        Assert.Equal(2, (await RegisterAsync($"'ruleSet':{Masking}")).Version);
         Assert.Null(await LatestRulesAsync());
-        Assert.Equal(4, (await RegisterAsync($"'ruleSet':{Masking},'version':4")).Version);
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("{'domainRules':[{'name':'mask','disabled':true}]}")]
+    [InlineData("{'domainRules':[{'name':'mask'}],'enableAt':'NONE'}")]
+    public async Task On_the_registrys_port_a_rule_of_an_earlier_version_is_switched_on_again(string off)
+    {
+        await SetRulesAsync(Masking);
+        await SetRulesAsync(off);
+
+        var (first, second) = (
+            await RegisterAsync($"'ruleSet':{Masking}"),
+            await RegisterAsync($"'ruleSet':{Masking}")
+        );
+
         Assert.Equal(Quoted(Masking), await LatestRulesAsync());
+        Assert.Equal((3, 3), (first.Version, second.Version));
+    }
+
+    [Theory]
+    [InlineData("Card", "'ruleSet':{'encodingRules':[{'name':'encrypt'}]}")]
+    [InlineData("Card", "'ruleSet':{},'metadata':{'tags':{'Card.n':['PII']}}")]
+    [InlineData("Other", "'ruleSet':{}")]
+    public async Task A_rule_that_would_stay_off_is_refused_and_its_version_can_be_looked_up(string name, string latest)
+    {
+        const string Earlier = $"'ruleSet':{Masking},'metadata':{{}}";
+        await RegisterAsync(Earlier);
+        await _registry.RegisterAsync(Subject, name == "Card" ? Card : RecordOf("Card"), latest);
+
+        var reply = await RegisterAsync(Earlier);
+
+        Assert.Equal(409, reply.Status);
+        Assert.Contains("its rule 'mask' is off in the latest version", reply.Message, StringComparison.Ordinal);
+        Assert.Equal("[1,2]", await _registry.AskAsync($"GET /subjects/{Subject}/versions"));
+        Assert.Equal(1, (await _registry.SendAsync($"POST /subjects/{Subject}", BodyOf(Card, Earlier))).Version);
+    }
+
+    [Theory]
+    [InlineData(Masking, "{'domainRules':[{'name':'mask','tags':['PII']}]}")]
+    [InlineData("{'migrationRules':[{'name':'up','mode':'UPGRADE'}]}", "{}")]
+    public async Task An_old_producer_keeps_its_version_if_none_of_its_rules_is_off(string own, string latest)
+    {
+        await SetRulesAsync(own);
+        await SetRulesAsync(latest);
+
+        Assert.Equal(1, (await RegisterAsync($"'ruleSet':{own}")).Version);
     }
 
     [Fact]

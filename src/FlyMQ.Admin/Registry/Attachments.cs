@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using FlyMQ.Metadata.Schemas;
 using FlyMQ.Schemas;
 
 namespace FlyMQ.Admin.Registry;
@@ -38,14 +39,7 @@ internal static class Attachments
             tags.Select(path => path.Key).ToList().ForEach(path => SortSet(tags, path));
         }
 
-        foreach (var rule in RulesOf(rules))
-        {
-            SortSet(rule, "tags");
-            AddDefaults(rule);
-            rule["disabled"] ??= false;
-            RemoveEmpty(rule);
-        }
-
+        RulesOf(rules).ForEach(Normalize);
         return JsonText.Print(RemoveEmpty(about), sortsKeys: true)
             + JsonText.Print(RemoveEmpty(rules), sortsKeys: true);
     }
@@ -64,15 +58,25 @@ internal static class Attachments
 
     /// <summary>The name of the first rule that serializers run before they write; null if there is none.</summary>
     public static string? WriteRuleIn(string? ruleSet) =>
-        Parse(ruleSet) is { } rules && JsonText.StringOf(rules["enableAt"]) != "NONE"
-            ? RulesOf(rules)
-                .Where(rule =>
-                    JsonText.KindOf(rule["disabled"]) != JsonValueKind.True
-                    && JsonText.StringOf(rule["mode"]) is not ("READ" or "UPGRADE" or "DOWNGRADE" or "UPDOWN")
-                )
-                .Select(rule => JsonText.StringOf(rule["name"]) ?? "")
-                .FirstOrDefault()
-            : null;
+        EnabledIn(ruleSet)
+            .Where(rule => JsonText.StringOf(rule["mode"]) is not ("READ" or "UPGRADE" or "DOWNGRADE" or "UPDOWN"))
+            .Select(NameOf)
+            .FirstOrDefault();
+
+    /// <summary>The name of a rule for records that is on in a rule set, and off or missing in the latest; else null.</summary>
+    public static string? RuleSwitchedOn(string? ruleSet, string? latest) =>
+        ruleSet is null
+            ? null
+            : EnabledIn(ruleSet)
+                .Where(rule => rule.Parent!.GetPropertyName() != "migrationRules")
+                .Select(NameOf)
+                .Except(EnabledIn(latest).Select(NameOf))
+                .FirstOrDefault();
+
+    /// <summary>Whether a request has the latest's metadata, and each rule that is on there as it is.</summary>
+    public static bool Keeps(SchemaRequest request, StoredSchema latest) =>
+        MeaningOf(request.Metadata, null) == MeaningOf(latest.Metadata, null)
+        && !EnabledIn(latest.RuleSet).Select(TextOf).Except(EnabledIn(request.RuleSet).Select(TextOf)).Any();
 
     /// <summary>Whether a value is one that clients write for what is not set.</summary>
     public static bool IsEmpty(JsonNode? value) =>
@@ -85,6 +89,27 @@ internal static class Attachments
 
     private static List<JsonObject> RulesOf(JsonObject ruleSet) =>
         [.. ruleSet.SelectMany(phase => phase.Value as JsonArray ?? []).OfType<JsonObject>()];
+
+    private static IEnumerable<JsonObject> EnabledIn(string? ruleSet) =>
+        Parse(ruleSet) is { } rules && JsonText.StringOf(rules["enableAt"]) != "NONE"
+            ? RulesOf(rules).Where(rule => JsonText.KindOf(rule["disabled"]) != JsonValueKind.True)
+            : [];
+
+    private static string NameOf(JsonObject rule) => JsonText.StringOf(rule["name"]) ?? "";
+
+    private static string TextOf(JsonObject rule)
+    {
+        Normalize(rule);
+        return JsonText.Print(rule, sortsKeys: true);
+    }
+
+    private static void Normalize(JsonObject rule)
+    {
+        SortSet(rule, "tags");
+        AddDefaults(rule);
+        rule["disabled"] ??= false;
+        RemoveEmpty(rule);
+    }
 
     private static void AddDefaults(JsonObject rule)
     {

@@ -24,8 +24,13 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
     /// <summary>What is mistyped in the metadata or the rules that the request brings.</summary>
     public string? Mistake { get; init; }
 
-    /// <inheritdoc cref="SchemaRequest.SetsLatestOf"/>
+    /// <summary>
+    /// See <see cref="SchemaRequest.SetsLatestOf"/>. It is also true if the request switches a rule on, and takes nothing away.
+    /// </summary>
     public bool SetsLatest { get; init; }
+
+    /// <inheritdoc cref="Attachments.RuleSwitchedOn"/>
+    public string? RuleSwitchedOn { get; init; }
 
     /// <summary>Finds the versions that a request refers to. It does not parse.</summary>
     /// <exception cref="RegistryError">One does not exist.</exception>
@@ -97,11 +102,16 @@ internal sealed record Candidate(StoredSchema Schema, string? Flaw, bool IsNorma
             Metadata = request.Metadata,
             RuleSet = request.RuleSet,
         };
+        var latest = !isImport && subject?.Live.LastOrDefault() is { } last ? image.Schemas[last.Id] : null;
+        var switchedOn = latest is null ? null : Attachments.RuleSwitchedOn(sent.RuleSet, latest.RuleSet);
         return new Candidate(isImport ? AsImported(image, request, schema, bytes) : schema, parsed.Flaw, normalize)
         {
             Meaning = SchemaMeaning.Of(parsed, sent.Metadata, sent.RuleSet),
             Mistake = isImport ? null : AttachmentMistakes.In(sent),
-            SetsLatest = !isImport && subject is not null && sent.SetsLatestOf(subject),
+            RuleSwitchedOn = switchedOn,
+            SetsLatest =
+                latest is not null
+                && (sent.SetsLatestOf(subject!) || (switchedOn is not null && Attachments.Keeps(request, latest))),
             Readings =
             [
                 .. new[] { sent, request }

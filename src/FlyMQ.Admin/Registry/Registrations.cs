@@ -125,10 +125,25 @@ internal sealed class Registrations(RegistryStore store, SchemaWork work)
         SchemaRequest request,
         Candidate candidate,
         RegistrySettings settings
-    ) =>
-        RegistrationRules.IsImport(settings, request)
-            ? RegistrationRules.Imported(settings, request, candidate)
-            : await FindAsync(caller, candidate, settings).ConfigureAwait(false);
+    )
+    {
+        if (RegistrationRules.IsImport(settings, request))
+        {
+            return RegistrationRules.Imported(settings, request, candidate);
+        }
+
+        var found = await FindAsync(caller, candidate, settings).ConfigureAwait(false);
+        // The admin API says in words that the latest keeps its rules. An id alone would look like success.
+        return found is not null && candidate.RuleSwitchedOn is { } rule && !request.IsOfOperator
+            ? throw new RegistryError(
+                RegistryError.Incompatible,
+                $"The request is version {found.Number} of subject {SchemaException.Quote(settings.Subject!)}, but its rule "
+                    + $"{SchemaException.Quote(rule)} is off in the latest version, and would stay off. To switch it on, register "
+                    + "the latest's schema, metadata and rules with that rule added. To use the earlier version, look it up: "
+                    + "auto.register.schemas=false."
+            )
+            : found;
+    }
 
     private async Task<RegistryChange<Registration>> JudgeAsync(
         RegistryCaller caller,
