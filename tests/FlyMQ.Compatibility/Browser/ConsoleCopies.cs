@@ -32,6 +32,7 @@ public sealed class ConsoleCopies
             IntegerKeyAsync,
             SchemaHeaderAsync,
             OtherTopicAsync,
+            IgnoredRulesAsync,
             LostAnswerAsync
         );
 
@@ -111,6 +112,32 @@ public sealed class ConsoleCopies
             await topic.FillAsync("plain");
             await tab.SubmitDialogAsync();
             Assert.Equal("""{"n": 1}"""u8.ToArray(), Assert.Single(kafka.Read("plain")).Value);
+        }
+
+        async Task IgnoredRulesAsync()
+        {
+            const string Masking = "'ruleSet':{'domainRules':[{'name':'mask','mode':'WRITE'}]}";
+            var masked = (await registry.RegisterAsync("cards-value", SchemaOf("string"), Masking)).Id;
+            await kafka.CreateAsync("cards");
+            var ignoring = tab.Dialog.GetByLabel("nothing in the value is masked or encrypted");
+
+            // The choice is about one topic's schema.
+            await OpenProduceAsync("notes", """{"n": "x"}""");
+            await ignoring.CheckAsync();
+            await topic.FillAsync("cards");
+            await topic.BlurAsync();
+            await Expect(tab.Dialog.Locator("[name=value_subject]")).ToHaveValueAsync("cards-value");
+            await Expect(ignoring).Not.ToBeCheckedAsync();
+
+            await tab.Dialog.Locator("[type=submit]").ClickAsync();
+            await Expect(tab.Dialog.Locator(".notice")).ToContainTextAsync("the rule 'mask' of version 1");
+            await tab.SaveAsync("produce-rules");
+            Assert.Empty(kafka.Read("cards"));
+
+            await ignoring.CheckAsync();
+            await tab.Dialog.Locator("[type=submit]").ClickAsync();
+            await Expect(tab.Dialog).ToHaveCountAsync(0);
+            Assert.Equal(Framed(masked, 2, (byte)'x'), Assert.Single(kafka.Read("cards")).Value);
         }
 
         async Task LostAnswerAsync()
