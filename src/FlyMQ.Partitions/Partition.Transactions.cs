@@ -103,7 +103,7 @@ public sealed partial class Partition
     /// transactions, and an estimate further back.
     /// </summary>
     public long SkippedBetween(Offset from, Offset upTo) =>
-        SkippedBetween(from, upTo, static (partition, from, upTo) => partition.SkippedByTransactions(from, upTo));
+        SkippedBetween(from, upTo, static (spans, from, upTo) => spans.CountBetween(from, upTo));
 
     /// <summary>Like <see cref="SkippedBetween(Offset, Offset)"/>, but it counts only what is sure.</summary>
     internal (long Count, bool IsExact) LeastSkippedBetween(Offset from, Offset upTo)
@@ -111,22 +111,28 @@ public sealed partial class Partition
         var (least, most) = BoundsByTransactions(from, upTo);
         var isCleaned = from < Log.GapsBelow || from < _view.Tier?.Bounds.CleanedBelow;
         return (
-            SkippedBetween(from, upTo, static (partition, from, upTo) =>
-                partition.BoundsByTransactions(from, upTo).Least
-            ),
+            SkippedBetween(from, upTo, static (spans, from, upTo) => spans.BoundsBetween(from, upTo).Least),
             least == most && !isCleaned && _producers.States is not null
         );
     }
 
-    private long SkippedBetween(Offset from, Offset upTo, Func<Partition, Offset, Offset, long> byTransactions)
+    private long SkippedBetween(Offset from, Offset upTo, Func<OffsetSpans, Offset, Offset, long> count)
     {
         var tier = _view.Tier;
         var local = Offset.Max(from, Offset.Min(tier?.ServedFrom ?? from, upTo));
+        // A restored partition, or a replica that began at the tiered end, has not seen the bucket's transactions.
+        var inBucket =
+            from < local && tier!.Remote is var remote
+                ? Math.Max(
+                    remote.EstimateRemoved(from, local),
+                    remote.Skipped is { } spans ? Math.Min(local - from, count(spans, from, local)) : 0
+                )
+                : 0;
         // In the cleaned part the log's own count has the markers and aborted records too.
         var cleaned = Offset.Max(local, Offset.Min(Log.GapsBelow, upTo));
-        return Math.Max(from < local ? tier!.Remote.EstimateRemoved(from, local) : 0, byTransactions(this, from, local))
-            + Math.Max(Log.EstimateRemoved(local, cleaned), byTransactions(this, local, cleaned))
-            + byTransactions(this, cleaned, upTo);
+        return Math.Max(inBucket, SkippedByTransactions(from, local, count))
+            + Math.Max(Log.EstimateRemoved(local, cleaned), SkippedByTransactions(local, cleaned, count))
+            + SkippedByTransactions(cleaned, upTo, count);
     }
 
     private (long Least, long Most) BoundsByTransactions(Offset from, Offset upTo)
@@ -182,7 +188,10 @@ public sealed partial class Partition
         }
     }
 
-    internal long SkippedByTransactions(Offset from, Offset upTo)
+    internal long SkippedByTransactions(Offset from, Offset upTo) =>
+        SkippedByTransactions(from, upTo, static (spans, from, upTo) => spans.CountBetween(from, upTo));
+
+    private long SkippedByTransactions(Offset from, Offset upTo, Func<OffsetSpans, Offset, Offset, long> count)
     {
         if (from >= upTo || _producers.States?.Transactions is null)
         {
@@ -191,13 +200,16 @@ public sealed partial class Partition
 
         lock (_gate)
         {
-            return Math.Min(upTo - from, _producers.States?.Transactions?.Skipped.CountBetween(from, upTo) ?? 0);
+            return _producers.States?.Transactions is { } transactions
+                ? Math.Min(upTo - from, count(transactions.Skipped, from, upTo))
+                : 0;
         }
     }
 
     /// <summary>The first offset from one on that is not known to be a marker or an aborted record.</summary>
     public Offset FirstNotSkipped(Offset from)
     {
+        from = _view.Tier?.Remote.Skipped?.FirstOutside(from) ?? from;
         if (_producers.States?.Transactions is null)
         {
             return from;
@@ -212,10 +224,13 @@ public sealed partial class Partition
     /// <summary>The last offset before one that is not known to be a marker or an aborted record; -1 if none is.</summary>
     internal long LastNotSkipped(Offset upTo)
     {
+        long last;
         lock (_gate)
         {
-            return _producers.States?.Transactions?.Skipped.LastOutside(upTo) ?? upTo.Value - 1;
+            last = _producers.States?.Transactions?.Skipped.LastOutside(upTo) ?? upTo.Value - 1;
         }
+
+        return _view.Tier?.Remote.Skipped?.LastOutside(new Offset(last + 1)) ?? last;
     }
 
     /// <summary>Under the lock.</summary>

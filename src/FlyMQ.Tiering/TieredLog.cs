@@ -2,6 +2,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tiers;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -205,6 +206,8 @@ internal sealed class TieredLog : IRemoteLog
 
     public BatchPlace? Estimate(Offset offset) =>
         _known is { } known ? RangeSearch.Estimate(known.Manifest, offset) : null;
+
+    public OffsetSpans? Skipped => _known?.Manifest.Skipped;
 
     public bool KnowsRanges => _known?.Pointer.Rewrites >= _pointer.Rewrites;
 

@@ -99,7 +99,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
         }
 
         var (skipped, isExact) = partition.LeastSkippedBetween(from, to);
-        // A restore brings no memory of markers and aborted records.
+        // A restored manifest may know only some of the markers and aborted records.
         var isRestored = from < backend.Parts.Metadata.Image.PointerOrNull(partition.Id)?.RestoredEnd;
         var records = Math.Max(0, to - from - skipped);
         return new RecordCount(records, records > 0 && (isRestored || !isExact));

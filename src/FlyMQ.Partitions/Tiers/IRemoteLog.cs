@@ -1,3 +1,4 @@
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -49,6 +50,9 @@ internal interface IRemoteLog
 
     /// <summary>The least number of offsets in a range that have no record, by the manifest. Downloads nothing.</summary>
     long EstimateRemoved(Offset from, Offset upTo);
+
+    /// <summary>The offsets of markers and aborted records, by the manifest; null if that is not in memory. Nobody changes it.</summary>
+    OffsetSpans? Skipped { get; }
 
     /// <summary>False until the list of ranges is in memory as the last cleaning has left it. <see cref="EstimateRemoved"/> gives too few meanwhile.</summary>
     bool KnowsRanges { get; }

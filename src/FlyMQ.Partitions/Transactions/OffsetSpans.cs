@@ -19,6 +19,15 @@ internal sealed class OffsetSpans(int capacity)
 {
     private readonly List<OffsetSpan> _spans = [];
 
+    public OffsetSpans(int capacity, IEnumerable<OffsetSpan> spans)
+        : this(capacity)
+    {
+        foreach (var span in spans)
+        {
+            Add(span);
+        }
+    }
+
     /// <summary>In the order of their first offsets. Joined spans may overlap others.</summary>
     public IReadOnlyList<OffsetSpan> All => _spans;
 
@@ -38,6 +47,12 @@ internal sealed class OffsetSpans(int capacity)
             Join(NarrowestOldPair());
         }
     }
+
+    /// <summary>Its spans, without what is not sure to lie below an offset.</summary>
+    public IEnumerable<OffsetSpan> Below(Offset end) =>
+        _spans
+            .Select(span => span.To <= end ? span : span with { To = end, Count = span.Count - (span.To - end) })
+            .Where(span => span.Count > 0);
 
     /// <summary>The number of its offsets from one to before another.</summary>
     public long CountBetween(Offset from, Offset upTo)

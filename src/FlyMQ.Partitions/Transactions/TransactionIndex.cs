@@ -14,8 +14,9 @@ namespace FlyMQ.Partitions.Transactions;
 /// </summary>
 internal sealed class TransactionIndex
 {
-    private const int SkippedSpans = 64,
-        SpansOfTransaction = 16,
+    public const int SkippedSpans = 64;
+
+    private const int SpansOfTransaction = 16,
         AbortedOfRecovery = 16 << 10;
 
     // The kinds of entries that it adds to a snapshot. They stand in the place of a sequence, which is never below -1.

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
@@ -108,6 +109,13 @@ internal sealed record Manifest(
     /// <summary>So many offsets at the end are known to have no batch of a transaction.</summary>
     public long PlainOffsets { get; init; }
 
+    /// <summary>The offsets of markers and aborted records, which are no lag. Null if none are known. Nobody changes it.</summary>
+    public OffsetSpans? Skipped { get; init; }
+
+    /// <summary>Makes a value for <see cref="Skipped"/>.</summary>
+    public static OffsetSpans? SkippedOf(IEnumerable<OffsetSpan> spans) =>
+        new OffsetSpans(TransactionIndex.SkippedSpans, spans) is { All.Count: > 0 } skipped ? skipped : null;
+
     /// <summary>Leaves out what lies wholly below an offset.</summary>
     public Manifest From(Offset start) =>
         this with
@@ -149,6 +157,15 @@ internal sealed record Manifest(
             w.Int(entry.CoordinatorEpoch);
         });
         writer.Int(manifest.PlainOffsets);
+        if (manifest.Skipped is { } skipped)
+        {
+            writer.List(skipped.All, static (w, span) =>
+            {
+                w.Int(span.From.Value);
+                w.Int(span.To - span.From);
+                w.Int(span.Count);
+            });
+        }
     }
 
     public static Manifest Read(ref MetadataReader reader) =>
@@ -171,5 +188,14 @@ internal sealed record Manifest(
         )
         {
             PlainOffsets = reader.Int(),
+            Skipped = SkippedOf(
+                reader.List(
+                    static (ref MetadataReader r) =>
+                    {
+                        var from = new Offset(r.Int());
+                        return new OffsetSpan(from, from + r.Int(), r.Int());
+                    }
+                )
+            ),
         };
 }

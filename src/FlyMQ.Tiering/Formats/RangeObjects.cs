@@ -1,13 +1,18 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Tiering.Formats;
 
 /// <summary>A new range: its entry in the manifest, and the bytes of its two objects.</summary>
 internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Data, ReadOnlyMemory<byte> Index)
 {
+    /// <summary>The offsets of its markers and aborted records.</summary>
+    public IReadOnlyList<OffsetSpan> Skipped { get; private init; } = [];
+
     /// <summary>Describes batches.</summary>
     /// <param name="data">At least one batch.</param>
     /// <param name="nowMs">Stands for the time of records that have none.</param>
@@ -22,6 +27,12 @@ internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Da
         Offset end = default
     )
     {
+        ImmutableArray<AbortedTransaction> listed = [.. aborted];
+        // A transaction that a restore has cut off ends with a record, not with a marker.
+        using var outcomes = TransactionOutcomes.Of(
+            listed.OrderBy(each => each.FirstOffset).Select(each => each with { LastOffset = each.LastOffset + 1 })
+        );
+        var skipped = new OffsetSpans(TransactionIndex.SkippedSpans);
         var blocks = ImmutableArray.CreateBuilder<Block>();
         var block = new Block(from, Position: 0, Bytes: 0, MaxTimestampMs: -1, Crc: 0);
         var (hasUntimed, firstMs, records) = (false, (long?)null, 0L);
@@ -32,6 +43,11 @@ internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Da
             {
                 blocks.Add(WithCrc(block));
                 block = new Block(block.End, block.Position + block.Bytes, Bytes: 0, MaxTimestampMs: -1, Crc: 0);
+            }
+
+            if (header.IsControl || outcomes.IsAborted(header))
+            {
+                skipped.Add(OffsetSpan.Of(header.BaseOffset, header.NextOffset));
             }
 
             var isBare = header.RecordCount == 0;
@@ -51,7 +67,7 @@ internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Da
         var index = ObjectFrame.Encode(
             ObjectKind.Index,
             id,
-            new RangeIndex(blocks.ToImmutable(), [.. aborted]) { CleanedEnd = end > block.End ? end : Offset.Zero },
+            new RangeIndex(blocks.ToImmutable(), listed) { CleanedEnd = end > block.End ? end : Offset.Zero },
             RangeIndex.Write
         );
         var maxMs = blocks.Max(each => each.MaxTimestampMs);
@@ -73,7 +89,10 @@ internal sealed record RangeObjects(ManifestEntry Entry, ReadOnlyMemory<byte> Da
             },
             data,
             index
-        );
+        )
+        {
+            Skipped = skipped.All,
+        };
 
         Block WithCrc(Block whole) => whole with { Crc = Crc32C.Compute(data.Span.Slice(whole.Position, whole.Bytes)) };
     }

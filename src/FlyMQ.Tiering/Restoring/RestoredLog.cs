@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using FlyMQ.Tiering.Formats;
@@ -113,6 +114,7 @@ internal sealed class RestoredLog
                 _manifest = new Manifest([.. _manifest.Entries, .. ranges], [.. _manifest.Epochs, .. epochs], [])
                 {
                     PlainOffsets = Math.Max(0, End - plainFrom),
+                    Skipped = manifest.Skipped,
                 };
             }
 
@@ -203,6 +205,8 @@ internal sealed class RestoredLog
         var changedFrom = _undecided.Select(open => open.FirstOffset).Aggregate(End, Offset.Min);
         var entries = _manifest.From(Start).Entries;
         List<ManifestEntry> kept = [.. entries.TakeWhile(entry => entry.End <= changedFrom)];
+        List<OffsetSpan> skipped = [];
+        var rewrittenFrom = End;
         try
         {
             foreach (var range in await RangesAsync(entries[kept.Count..], Start, End).ConfigureAwait(false))
@@ -218,6 +222,8 @@ internal sealed class RestoredLog
                     await PutAsync(entry.Base, entry.Id, ObjectKind.Data, objects.Data).ConfigureAwait(false);
                     await PutAsync(entry.Base, entry.Id, ObjectKind.Index, objects.Index).ConfigureAwait(false);
                     kept.Add(entry);
+                    skipped.AddRange(objects.Skipped);
+                    rewrittenFrom = Offset.Min(rewrittenFrom, entry.Base);
                 }
             }
         }
@@ -235,6 +241,10 @@ internal sealed class RestoredLog
         var manifest = new Manifest([.. kept], _manifest.Epochs.RemoveAll(epoch => epoch.Start >= End), [])
         {
             PlainOffsets = Math.Max(0, _manifest.PlainOffsets - (_manifest.End - End)),
+            Skipped = Manifest.SkippedOf([
+                .. _manifest.Skipped?.Below(Offset.Min(rewrittenFrom, End)) ?? [],
+                .. skipped,
+            ]),
         };
         var id = newId();
         var bytes = ObjectFrame.Encode(ObjectKind.Manifest, id, manifest, Manifest.Write);

@@ -1,6 +1,7 @@
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tiers;
+using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 using FlyMQ.Tiering.Formats;
 
@@ -24,6 +25,7 @@ internal sealed class Upload(
     private readonly long _nowMs = partition.NowMs();
     private readonly List<ManifestEntry> _ranges = [];
     private readonly List<EpochStart> _epochs = [];
+    private readonly List<OffsetSpan> _skipped = [];
 
     // No batch of a transaction lies at it or beyond.
     private Offset _plainFrom;
@@ -36,6 +38,7 @@ internal sealed class Upload(
         var from = Offset.Max(pointer.End, start);
         var before = (await LoadPreviousAsync(start).ConfigureAwait(false)).From(start);
         _epochs.AddRange(before.Epochs);
+        _skipped.AddRange(before.Skipped?.Below(from) ?? []);
         _plainFrom = before.End - before.PlainOffsets;
         var producers = new TieredProducers(
             _parts.Producers,
@@ -51,6 +54,7 @@ internal sealed class Upload(
         var manifest = new Manifest([.. before.Entries, .. _ranges], [.. _epochs], producers.Snapshot())
         {
             PlainOffsets = _ranges[^1].End - _plainFrom,
+            Skipped = Manifest.SkippedOf(_skipped),
         };
         var (id, bytes) = await _writer.PutManifestAsync(manifest).ConfigureAwait(false);
         return new TierChange(partition.Id, view.LeaderEpoch, pointer.Revision, start)
@@ -116,6 +120,7 @@ internal sealed class Upload(
                 }
 
                 _ranges.Add(entry);
+                _skipped.AddRange(read.Skipped);
                 from = entry.End;
             }
         }
