@@ -138,6 +138,15 @@ public sealed class TrueChangesTests(SharedBroker shared)
     }
 
     [Fact]
+    public Task A_mistyped_setting_of_a_subject_is_refused_beside_a_right_one() =>
+        _api.RefusesAsync(
+            "PATCH subjects/mistyped-value/settings",
+            """{"compatibility": "NONE", "normalise": "true"}""",
+            400,
+            "normalise"
+        );
+
+    [Fact]
     public async Task An_election_that_nobody_needs_changes_nothing() =>
         Assert.True((await _api.AskAsync<ElectionResult>("POST cluster/elections", "{}")).Unchanged);
 
