@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using FlyMQ.Records;
+using FlyMQ.Storage;
 
 namespace FlyMQ.Partitions.Mirroring;
 
@@ -13,6 +14,9 @@ internal readonly record struct Withdrawal(long ProducerId, short ProducerEpoch,
 {
     private const int MarkerBytes = 6,
         ValueBytes = MarkerBytes + (2 * sizeof(long));
+
+    /// <summary>The run as a fetch lists it.</summary>
+    public AbortedTransaction Aborted => new(ProducerId, First, Last, First);
 
     /// <param name="marker">A batch that is known to be an abort marker.</param>
     /// <returns>Null for an ordinary one.</returns>

@@ -95,7 +95,7 @@ internal sealed class TransactionIndex
     {
         if (withdrawal is { } run)
         {
-            Aborted = Aborted.WithWithdrawn(new AbortedTransaction(run.ProducerId, run.First, run.Last, run.First));
+            Aborted = Aborted.WithWithdrawn(run.Aborted);
         }
     }
 

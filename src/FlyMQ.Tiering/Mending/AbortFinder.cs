@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -16,6 +17,24 @@ internal sealed class AbortFinder
 
     /// <summary>The batches after the range have no more to tell.</summary>
     public bool IsDone => _open.Count == 0;
+
+    /// <summary>The range has transactions of a mirror's source, which a marker anywhere later may withdraw.</summary>
+    public bool HasMirrored { get; private set; }
+
+    /// <summary>The runs of committed transactions that the markers among some batches abort.</summary>
+    public static IEnumerable<AbortedTransaction> WithdrawnBy(ReadOnlyMemory<byte> batches)
+    {
+        List<AbortedTransaction> runs = [];
+        for (var reader = new RecordBatchReader(batches); reader.MoveNext(); )
+        {
+            if (StoredMarker.Of(new ReadOnlySequence<byte>(reader.Current), reader.Header) is { Withdraws: { } run })
+            {
+                runs.Add(run.Aborted);
+            }
+        }
+
+        return runs;
+    }
 
     /// <summary>Takes the next batches after the range.</summary>
     public void ReadLater(ReadOnlyMemory<byte> batches) => Read(batches, isOwn: false);
@@ -40,6 +59,7 @@ internal sealed class AbortFinder
             else if (isOwn && header is { IsTransactional: true, IsControl: false, RecordCount: > 0 })
             {
                 _open.TryAdd(header.ProducerId, header.BaseOffset);
+                HasMirrored |= MirroredProducers.Contains(header.ProducerId);
             }
             else if (!isOwn && header.LeaderEpoch == LeaderEpoch.None)
             {

@@ -24,6 +24,10 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
 
     // The ranges of the new manifest, last first. A range without an index needs the markers in those after it.
     private readonly List<ManifestEntry> _later = [];
+
+    // What the markers withdraw in the first so many of those ranges.
+    private HashSet<AbortedTransaction>? _withdrawn;
+    private int _searched;
     private Offset _cleanedBelow = pointer.CleanedBelow;
     private Offset _inheritedBelow;
     private bool _hasSaved;
@@ -240,7 +244,7 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
 
         // The cleaner has left no aborted record.
         var aborted = remnant.End <= pointer.CleanedBelow ? [] : remnant.Aborted?.ToList();
-        aborted ??= await FindAbortedAsync(data, remnant.End).ConfigureAwait(false);
+        aborted ??= await FindAbortedAsync(data, remnant.Start, remnant.End).ConfigureAwait(false);
         if (aborted is null)
         {
             return null;
@@ -263,7 +267,7 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
         return batches.AsMemory(start..end);
     }
 
-    private async Task<List<AbortedTransaction>?> FindAbortedAsync(ReadOnlyMemory<byte> data, Offset end)
+    private async Task<List<AbortedTransaction>?> FindAbortedAsync(ReadOnlyMemory<byte> data, Offset start, Offset end)
     {
         var (finder, next, place) = (new AbortFinder(data), end, _later.Count - 1);
         for (; !finder.IsDone && place >= 0 && !IsLost(_later[place]); next = _later[place--].End)
@@ -278,7 +282,37 @@ internal sealed class Repair(NodeTiers tiers, TieredLog log, TierPointer pointer
             next = range?.Entry.End ?? _local.End;
         }
 
-        return finder.IsDone || GivesUp ? finder.Finish(end) : null;
+        if (!finder.IsDone && !GivesUp)
+        {
+            return null;
+        }
+
+        var withdrawn = finder.HasMirrored
+            ? (await WithdrawnLaterAsync().ConfigureAwait(false)).Union(AbortFinder.WithdrawnBy(data))
+            : [];
+        return
+        [
+            .. finder
+                .Finish(end)
+                .Concat(withdrawn.Where(run => run.LastOffset >= start && run.FirstOffset < end))
+                .OrderBy(aborted => aborted.LastOffset),
+        ];
+    }
+
+    private async Task<IEnumerable<AbortedTransaction>> WithdrawnLaterAsync()
+    {
+        // A log remembers the runs that it has records of. The bucket has the markers of the others.
+        _withdrawn ??= [.. log.Partition.View.Aborted.Withdrawn];
+        for (; _searched < _later.Count; _searched++)
+        {
+            if (!IsLost(_later[_searched]))
+            {
+                var batches = await RangeHistory.DownloadAsync(_bucket, _id, _later[_searched]).ConfigureAwait(false);
+                _withdrawn.UnionWith(AbortFinder.WithdrawnBy(batches));
+            }
+        }
+
+        return _withdrawn;
     }
 
     private bool IsLost(ManifestEntry range) => range.IsHole || inventory.Lost.Any(lost => lost.Entry == range);

@@ -6,6 +6,7 @@ using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Client.Admin;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Server.Tests.Buckets;
+using FlyMQ.Tiering.Mending;
 using Wire = FlyMQ.Broker.Tests.Running.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
@@ -109,6 +110,21 @@ public sealed class WholeTransactionsOfMirrorTests
         await restored.RestoreAsync();
         await restored.StartAsync();
         Assert.Equal(["1", "plain"], Committed(restored.Kafka, "debits"));
+
+        // A repair finds the withdrawals by their markers.
+        await TieredNode.UntilAsync(() => !restored.Image.Topics["debits"].IsRestoring, "the copies");
+        var folder = restored.Tiers.Bucket.Keys.FolderOf(new(restored.Image.Topics["debits"].Id, 0));
+        var rewrites = Rewrites();
+        Assert.All(store.KeysWith(folder).Where(key => Path.GetExtension(key) == ".index"), key =>
+            store.Objects.TryRemove(key, out _)
+        );
+        await new Census(restored.Tiers, restored.Image).RunAsync();
+        await TieredNode.UntilAsync(() => Rewrites() > rewrites, "the repair");
+        await restored.EndAsync();
+        await restored.StartAsync();
+        Assert.Equal(["1", "plain"], Committed(restored.Kafka, "debits"));
+
+        long Rewrites() => restored.Image.Topics["debits"].Pointers[0].Rewrites;
     }
 
     [Fact]
