@@ -30,6 +30,8 @@ public sealed class ConsoleMirrors
         await tab.FollowAsync("old");
         await Expect(tab.Figure("Records behind")).ToHaveTextAsync("0");
         await Expect(tab.Main).ToContainTextAsync(Group);
+        await Expect(tab.Main).ToContainTextAsync("Also copiesschemas");
+        await Expect(tab.Main).ToContainTextAsync("Users and their passwords");
         await LookAsync(tab, "copying");
 
         await there.Admin.DeleteTopicsAsync(["payments"]);
@@ -79,6 +81,8 @@ public sealed class ConsoleMirrors
         await tab.Button("Promote").ClickAsync();
         await tab.Dialog.Locator("select").SelectOptionAsync("orders");
         await Expect(submit).ToBeEnabledAsync();
+        await tab.Dialog.GetByText("What stays behind").ClickAsync();
+        await Expect(tab.Dialog.GetByText("Users and their passwords")).ToBeVisibleAsync();
         await tab.Dialog.GetByLabel("to confirm").FillAsync("old");
         await LookAsync(tab, "promote");
         await tab.SubmitDialogAsync();

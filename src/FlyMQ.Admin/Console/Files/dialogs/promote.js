@@ -9,7 +9,14 @@ import { plural } from '../lib/format.js';
 
 /** @typedef {import('../components/mirror-findings.js').Finding} Finding */
 
-/** @typedef {{done: boolean, topics: string[], waiting_for: Finding[], warnings: Finding[]}} Promotion */
+/**
+ * @typedef {object} Promotion
+ * @property {boolean} done
+ * @property {string[]} topics
+ * @property {Finding[]} waiting_for
+ * @property {Finding[]} warnings
+ * @property {Finding[]} stays_behind
+ */
 
 const PAUSE_MS = 1000;
 
@@ -84,9 +91,10 @@ export function openPromotion(name, topics, refresh) {
 const warningsOf = (warnings) => notice('warn', h('div.stack', {}, findingLines(warnings)));
 
 /** @param {Promotion} promotion */
-const planOf = ({ done, topics, waiting_for: waiting, warnings }) => [
+const planOf = ({ done, topics, waiting_for: waiting, warnings, stays_behind: behind }) => [
   !done && notice('info', h('b', 'The promotion waits for this:'), findingLines(waiting)),
   warnings.length > 0
     ? warningsOf(warnings)
     : done && notice('good', `Nothing is in the way of ${plural(topics.length, 'topic')}.`),
+  h('details', {}, h('summary', `What stays behind (${behind.length})`), h('div.stack', {}, findingLines(behind))),
 ];

@@ -30,6 +30,7 @@ import { LAG_COLUMNS, mirrorStatus, tableByName } from './mirrors.js';
  * @property {string[]} groups
  * @property {Finding[]} problems
  * @property {Finding[]} notes
+ * @property {Finding[]} stays_behind
  * @property {number|null} checked_seconds_ago
  * @property {number[]} missing_nodes
  */
@@ -98,6 +99,7 @@ function cards(status) {
     card(null, h('div.stats', {}, stats), null),
     topics.length > 0 && topicsCard(topics),
     notes.length > 0 && card('Notes', h('div.padded', {}, findingLines(notes, MAX_LINES)), null),
+    card('Stays behind', h('div.padded', {}, findingLines(status.stays_behind)), null),
     card('Settings', h('div.padded', {}, settings(status)), null),
   ];
 }
@@ -126,6 +128,12 @@ function topicsCard(topics) {
  */
 function settings({ mirror, groups, checked_seconds_ago: age }) {
   const more = groups.length > MAX_LINES ? ` and ${count(groups.length - MAX_LINES)} more` : '';
+  const copied = [
+    mirror.schemas && 'schemas',
+    mirror.acls && 'access rules',
+    mirror.users && 'users',
+    mirror.quotas && 'quotas',
+  ];
   return facts([
     ['Source', visible(mirror.bootstrap)],
     ['Its cluster id', visible(mirror.source_cluster_id)],
@@ -133,10 +141,8 @@ function settings({ mirror, groups, checked_seconds_ago: age }) {
     ['Topic pattern', visible(mirror.topics)],
     ['Group pattern', visible(mirror.groups)],
     ['Groups', visible(groups.slice(0, MAX_LINES).join(', ')) + more],
-    [
-      'Also copies',
-      [mirror.acls && 'access rules', mirror.users && 'users', mirror.quotas && 'quotas'].filter(Boolean).join(', '),
-    ],
+    ['Also copies', copied.filter(Boolean).join(', ')],
+    ['Schemas from', mirror.schemas_from && visible(mirror.schemas_from)],
     ['Throttle', mirror.throttle_bytes_per_second > 0 && `${bytes(mirror.throttle_bytes_per_second)}/s`],
     ['Last check', age === null ? !['paused', 'promoted'].includes(mirror.state) && 'Not yet' : `${seconds(age)} ago`],
   ]);

@@ -12,6 +12,8 @@ import { count, seconds, visible } from '../lib/format.js';
  * @property {string} source_cluster_id
  * @property {string} topics
  * @property {string} groups
+ * @property {boolean} schemas
+ * @property {string|null} schemas_from
  * @property {boolean} acls
  * @property {boolean} users
  * @property {boolean} quotas
