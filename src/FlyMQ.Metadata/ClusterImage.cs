@@ -90,6 +90,9 @@ public sealed record ClusterImage
     /// <summary>The access rules that deleted mirrors have left, each with the id of its source. The next mirror of that source revokes them.</summary>
     internal ImmutableSortedDictionary<AclRule, string> LeftAcls { get; init; } = ImmutableSortedDictionary<AclRule, string>.Empty;
 
+    /// <summary>What promotions have taken over from their sources, the newest last.</summary>
+    internal ImmutableList<Handover> Handovers { get; init; } = [];
+
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 
     public RecentCommands Recent { get; internal init; } = RecentCommands.None;

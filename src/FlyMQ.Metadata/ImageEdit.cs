@@ -135,6 +135,8 @@ internal sealed class ImageEdit(ClusterImage image)
 
     public void SetLeftAcls(ImmutableSortedDictionary<AclRule, string> left) => Image = Image with { LeftAcls = left };
 
+    public void SetHandovers(ImmutableList<Handover> handovers) => Image = Image with { Handovers = handovers };
+
     public void SetAuditHead(int nodeId, AuditHead head) => Image = Image with { AuditHeads = Image.AuditHeads.SetItem(nodeId, head) };
 
     public void SetSchemas(SchemaImage schemas) => Image = Image with { Schemas = schemas };

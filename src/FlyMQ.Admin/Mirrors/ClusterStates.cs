@@ -98,7 +98,14 @@ internal static class ClusterStates
             "Topic.Pointers"
         ),
         Stays("audit_trail", "The audit trail.", "Image.AuditHeads"),
-        Stays("mirrors", "The source's own mirrors.", "Image.Mirrors", "Image.LeftAcls", "Topic.Mirror"),
+        Stays(
+            "mirrors",
+            "The source's own mirrors.",
+            "Image.Mirrors",
+            "Image.LeftAcls",
+            "Image.Handovers",
+            "Topic.Mirror"
+        ),
         // Each cluster keeps these for itself, and no client sees them.
         new(
             "bookkeeping",

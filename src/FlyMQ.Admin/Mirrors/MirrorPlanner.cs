@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Mirrors;
@@ -18,11 +20,28 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
     private readonly Findings _findings = new();
     private bool _mayDescribeCluster = true;
 
+    /// <summary>What the source has taken over from this cluster, once the plan is made. See <see cref="Handover"/>.</summary>
+    public ImmutableArray<long> HandedOver { get; private set; } = [];
+
     /// <param name="triesSchemas">Whether the source is asked for its schemas.</param>
     public async Task<MirrorPlan> PlanAsync(bool triesSchemas)
     {
-        var (image, aborted) = (call.Image, call.Aborted);
-        var comparison = await Comparison.OfAsync(source, mirror, image, call.Cluster, _findings, aborted);
+        var aborted = call.Aborted;
+        if (MetadataVersions.Of(call.Image) >= MetadataVersions.MirroredAccess)
+        {
+            HandedOver = await source.HandoverAsync(call.Image.ClusterIdText, aborted);
+        }
+
+        var image = WithMirror(call.Image);
+        var comparison = await Comparison.OfAsync(
+            source,
+            image.Mirrors[mirror.Name],
+            image,
+            call.Cluster,
+            _findings,
+            aborted
+        );
+        NoteHandover(comparison.Access, image);
         var names = comparison.Topics.New.Select(topic => topic.Source.Name).ToHashSet();
         var records = await RecordsAsync(names);
         var sizes = await OptionalAsync(() => source.SizesAsync(names, aborted), "The bytes are not known.");
@@ -69,6 +88,35 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             _findings.Notes,
             schemas,
             ClusterStates.StayingBehind(mirror.Settings with { CopiesSchemas = schemas is not null })
+        );
+    }
+
+    private ClusterImage WithMirror(ClusterImage image)
+    {
+        var edit = new ImageEdit(image);
+        Handover.Begin(edit, mirror, HandedOver);
+        return edit.Image;
+    }
+
+    private void NoteHandover(AccessComparison access, ClusterImage image)
+    {
+        if (HandedOver.IsEmpty)
+        {
+            return;
+        }
+
+        var revoked = access.Acls?.Removed.Except(access.SourceAcls).Count() ?? 0;
+        var changed = access
+            .Users.Where(user => image.UserOrNull(user.Name) is { } here && !CopyMirroredUsers.HaveSameKeys(here, user))
+            .ToLookup(user => user.Credentials.IsEmpty);
+        _findings.Note(
+            "failing_back",
+            "The source was promoted in this cluster's place. "
+                + (
+                    mirror.Settings is { CopiesAcls: true, CopiesUsers: true }
+                        ? $"What it has changed since follows: revoked rules ({revoked}), new passwords ({changed[false].Count()}), deleted users ({changed[true].Count()})."
+                        : "Its revoked rules and new passwords follow only with --acls and --users."
+                )
         );
     }
 

@@ -1,7 +1,6 @@
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
-using FlyMQ.Partitions;
 using Ends = System.Collections.Generic.Dictionary<(string Topic, int Partition), long>;
 
 namespace FlyMQ.Admin.Mirrors;
@@ -97,13 +96,10 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
         return [.. mirror.TopicIds.Select(id => image.TopicOrNull(id)!).Where(t => t is { Mirror.IsPromoting: false })];
     }
 
-    /// <summary>The ends of the partitions that the copy can still reach.</summary>
     private async Task<Ends> EndsAsync(SourceCluster source, MirrorImage mirror, Findings findings)
     {
-        var topics = TopicsOf(mirror)
-            .Where(topic => source.Lists(topic.Name, topic.Mirror!.SourceTopicId))
-            .ToDictionary(topic => topic.Name);
-        foreach (var topic in topics.Values)
+        var topics = TopicsOf(mirror);
+        foreach (var topic in topics.Where(topic => source.Lists(topic.Name, topic.Mirror!.SourceTopicId)))
         {
             if (topic.Mirror!.Partitions.Values.Any(partition => partition.Warning == MirroredPartition.Unproven))
             {
@@ -114,12 +110,7 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
             }
         }
 
-        var ends = await source.OffsetsAsync(topics.Keys, ListOffsetsTimestamp.Latest, cancellation);
-        return ends.Where(end =>
-                topics.GetValueOrDefault(end.Key.Topic)?.Mirror![end.Key.Partition] is { } known
-                && known.Stop?.Kind is not (MirrorStopKind.LogCut or MirrorStopKind.TopicRecreated)
-            )
-            .ToDictionary();
+        return await source.ReachableEndsAsync(topics, cancellation);
     }
 
     /// <summary>Stores the pending note's savepoint, if the copy has reached its ends.</summary>

@@ -69,6 +69,21 @@ internal static class PromotionRules
         return [.. findings.Problems];
     }
 
+    /// <param name="ends">The source's in the topics that are not promoted, asked for after the groups' offsets.</param>
+    public static List<MirrorFinding> WaitingForOutput(
+        Dictionary<(string Topic, int Partition), long> ends,
+        CopiedEnds copied
+    ) =>
+        SavepointRules.FirstBehind(copied, ends) is var (topic, partition)
+            ?
+            [
+                new(
+                    "offsets_held",
+                    $"The groups' offsets wait until partition {partition} of {topic} has caught up, because it may have their output."
+                ),
+            ]
+            : [];
+
     /// <summary>What the leaders have stored that no wait can mend. Only a forced promotion goes on with it.</summary>
     public static void AddUnproven(IEnumerable<TopicImage> topics, Findings findings)
     {

@@ -85,6 +85,28 @@ internal static class SourceAccess
         }
     }
 
+    /// <summary>What the source has taken over from a cluster. Empty unless it is a FlyMQ that was promoted in its place.</summary>
+    public static async Task<ImmutableArray<long>> HandoverAsync(
+        this SourceCluster source,
+        string clusterId,
+        CancellationToken cancellation
+    )
+    {
+        var request = new DescribeUserScramCredentialsRequest { Users = [], HandoverOf = clusterId };
+        try
+        {
+            var answer = await source.AskAnyAsync(request, cancellation);
+            return answer.ErrorCode.IsRetriable()
+                ? throw new IOException($"The source cannot answer now: {answer.ErrorCode.KafkaName()}.")
+                : [.. answer.Handover];
+        }
+        catch (RefusedException refused) when (refused.Refusal == Refusal.Unsupported)
+        {
+            // Every FlyMQ knows the request.
+            return [];
+        }
+    }
+
     /// <summary>The users that have a password for SCRAM.</summary>
     public static async Task<List<string>> UsersAsync(this SourceCluster source, CancellationToken cancellation)
     {

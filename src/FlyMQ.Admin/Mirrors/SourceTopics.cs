@@ -1,6 +1,8 @@
 using FlyMQ.Client.Brokers;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
@@ -124,6 +126,24 @@ internal static class SourceTopics
         return led.SelectMany(partitions => partitions).All(offsets.ContainsKey)
             ? offsets
             : throw new IOException("The source has left partitions out of its answer.");
+    }
+
+    /// <summary>The ends of the partitions of some mirrored topics that their copies can still reach.</summary>
+    public static async Task<Dictionary<(string Topic, int Partition), long>> ReachableEndsAsync(
+        this SourceCluster source,
+        IEnumerable<TopicImage> mirrored,
+        CancellationToken cancellation
+    )
+    {
+        var topics = mirrored
+            .Where(topic => source.Lists(topic.Name, topic.Mirror!.SourceTopicId))
+            .ToDictionary(topic => topic.Name);
+        var ends = await source.OffsetsAsync(topics.Keys, ListOffsetsTimestamp.Latest, cancellation);
+        return ends.Where(end =>
+                topics.GetValueOrDefault(end.Key.Topic)?.Mirror![end.Key.Partition] is { } known
+                && known.Stop?.Kind is not (MirrorStopKind.LogCut or MirrorStopKind.TopicRecreated)
+            )
+            .ToDictionary();
     }
 
     /// <summary>The bytes on the leaders' disks, by topic.</summary>

@@ -1,5 +1,6 @@
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
@@ -210,7 +211,13 @@ internal static class GroupRoutes
             ApiException.ThrowIf(result.ErrorCode, about, result.ErrorMessage);
         }
 
-        return call.Changed(about, "deleted with its offsets");
+        var image = call.Image;
+        return call.Changed(
+            about,
+            image.Mirrors.Keys.FirstOrDefault(name => FollowingGroup.Copies(image, name, id)) is { } mirror
+                ? $"deleted with its offsets. If the source of the mirror {mirror} has it, it follows anew"
+                : "deleted with its offsets"
+        );
     }
 
     private static async Task<DescribedGroup?> ClassicAsync(AdminCall call, string id, int node)

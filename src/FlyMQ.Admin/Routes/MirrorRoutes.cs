@@ -76,9 +76,11 @@ internal static class MirrorRoutes
         );
         var settings = Changed(call, new MirrorSettings("", [], ""), change);
         var triesSchemas = body.Schemas != false && MetadataVersions.Of(image) >= MetadataVersions.MirroredSchemas;
-        var plan = await AskSourceAsync(call, body.Source, name, clusterId: null, source =>
-            new MirrorPlanner(call, source, new(Guid.Empty, name, source.ClusterId!, settings)).PlanAsync(triesSchemas)
-        );
+        var (plan, handedOver) = await AskSourceAsync(call, body.Source, name, clusterId: null, async source =>
+        {
+            var planner = new MirrorPlanner(call, source, new(Guid.Empty, name, source.ClusterId!, settings));
+            return (await planner.PlanAsync(triesSchemas), planner.HandedOver);
+        });
         if (!call.DryRun && plan.Problems.FirstOrDefault(p => p.Reason == Findings.TopicExists) is { } taken)
         {
             throw ApiException.Of(ErrorCode.TopicAlreadyExists, "", taken.Summary);
@@ -101,7 +103,10 @@ internal static class MirrorRoutes
             call,
             name,
             "Create",
-            new CreateMirrorCommand(Guid.NewGuid(), Guid.NewGuid(), name, plan.SourceClusterId, settings),
+            new CreateMirrorCommand(Guid.NewGuid(), Guid.NewGuid(), name, plan.SourceClusterId, settings)
+            {
+                HandedOver = handedOver,
+            },
             [.. MirrorAudit.Differences(before: null, settings), SecurityOf(body.Source)]
         );
         return plan;

@@ -78,7 +78,7 @@ public static class ImageCodec
                     w.Double(v.Value);
                 });
             });
-            var hasMirrors = !i.Mirrors.IsEmpty || !i.LeftAcls.IsEmpty;
+            var hasMirrors = !i.Mirrors.IsEmpty || !i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty;
             // Nodes compare these bytes, and one of an earlier release writes nothing here.
             if (!ReferenceEquals(i.Schemas, SchemaImage.Empty))
             {
@@ -103,13 +103,14 @@ public static class ImageCodec
                 w.List([.. i.Mirrors.Values], MirrorCodec.Write);
             }
 
-            if (!i.LeftAcls.IsEmpty)
+            if (!i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty)
             {
                 w.List(i.LeftAcls, static (w, left) =>
                 {
                     w.Struct(left.Key, Structures.Acl);
                     w.Text(left.Value);
                 });
+                w.List(i.Handovers, Handover.Write);
             }
         });
     }
@@ -180,6 +181,7 @@ public static class ImageCodec
             };
             var mirrors = r.List(MirrorCodec.ReadMirror);
             image = image with { LeftAcls = image.LeftAcls.SetItems(r.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Struct(Structures.ReadAcl), r.Text()))) };
+            image = image with { Handovers = [.. r.List(Handover.Read)] };
             return mirrors.IsEmpty ? image : image with
             {
                 Mirrors = mirrors.ToImmutableSortedDictionary(m => m.Name, m => m, StringComparer.Ordinal),

@@ -29,6 +29,9 @@ internal sealed record CreateMirror(
     /// <summary>Each mirror has connections of its own on every node.</summary>
     public const int MaxMirrors = 32;
 
+    /// <summary>The <see cref="Handover"/> that the source has of this cluster. It needs <see cref="MetadataVersions.MirroredAccess"/>.</summary>
+    public ImmutableArray<long> HandedOver { get; init; } = [];
+
     internal override CommandType Type => CommandType.CreateMirror;
 
     internal override void Write(MetadataWriter writer)
@@ -37,10 +40,17 @@ internal sealed record CreateMirror(
         writer.Text(Name);
         writer.Text(SourceClusterId);
         writer.Struct(Settings, MirrorCodec.Write);
+        if (!HandedOver.IsEmpty)
+        {
+            Handover.WriteDigests(writer, HandedOver);
+        }
     }
 
     internal static CreateMirror Read(Guid id, ref MetadataReader reader) =>
-        new(id, reader.Uuid(), reader.Text(), reader.Text(), reader.Struct(MirrorCodec.ReadSettings));
+        new(id, reader.Uuid(), reader.Text(), reader.Text(), reader.Struct(MirrorCodec.ReadSettings))
+        {
+            HandedOver = Handover.ReadDigests(ref reader),
+        };
 
     internal override CommandResult Apply(ImageEdit edit)
     {
@@ -63,7 +73,7 @@ internal sealed record CreateMirror(
         };
         if (refusal is null)
         {
-            edit.Put(mirror);
+            Handover.Begin(edit, mirror, HandedOver);
         }
 
         return refusal ?? CommandResult.Ok;

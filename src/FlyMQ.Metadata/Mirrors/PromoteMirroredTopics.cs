@@ -83,6 +83,11 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
         }
 
         mirror = edit.Image.Mirrors[mirror.Name];
+        if (IsWhole && !mirror.IsPromoted)
+        {
+            Handover.Note(edit, mirror);
+        }
+
         var promoted = TopicIds.ToHashSet();
         foreach (var id in mirror.TopicIds)
         {

@@ -46,6 +46,7 @@ internal static class CatalogFormat
         || !ReferenceEquals(written.Tiers?.Inherited, image.Tiers?.Inherited)
         || !ReferenceEquals(written.Configs, image.Configs)
         || !ReferenceEquals(written.LeftAcls, image.LeftAcls)
+        || !ReferenceEquals(written.Handovers, image.Handovers)
         || !ReferenceEquals(written.Mirrors, image.Mirrors)
         || !ReferenceEquals(written.Users, image.Users)
         || !ReferenceEquals(written.Acls, image.Acls)

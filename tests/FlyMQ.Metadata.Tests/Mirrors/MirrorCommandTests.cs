@@ -1,3 +1,4 @@
+using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Mirrors;
@@ -20,6 +21,38 @@ public sealed class MirrorCommandTests
     }
 
     private TopicImage Orders => _image.Topics["orders"];
+
+    [Fact]
+    public void A_mirror_back_takes_for_copies_only_the_rules_that_its_source_has_taken_over()
+    {
+        var taken = new AclRule(
+            AclResourceType.Topic,
+            "orders",
+            AclPatternType.Literal,
+            "User:anna",
+            "*",
+            AclOperation.Read,
+            AclPermission.Allow
+        );
+        var own = taken with { Principal = "User:ben" };
+        _image = _image with { Features = _image.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Latest) };
+        Apply(
+            new CopyMirroredAcls(Guid.NewGuid(), MirrorId, [taken], [], long.MaxValue) { Source = new(0, [taken], []) }
+        );
+        Apply(new CreateAcls(Guid.NewGuid(), [own], long.MaxValue));
+        Apply(new PromoteMirroredTopics(Guid.NewGuid(), MirrorId, [], IsWhole: true));
+        var handover = Assert.Single(_image.Handovers);
+
+        Apply(
+            new CreateMirror(Guid.NewGuid(), Guid.NewGuid(), "back", "second", Settings)
+            {
+                HandedOver = handover.Digests,
+            }
+        );
+
+        Assert.Equal("source", handover.SourceClusterId);
+        Assert.Equal([new(taken, "second")], _image.LeftAcls);
+    }
 
     [Fact]
     public void A_topic_leaves_its_mirror_when_every_current_leader_has_reported_its_promotion()

@@ -1,7 +1,9 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
@@ -9,7 +11,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Broker.Apis.Groups;
 
 /// <summary>Handles DeleteGroups (KIP-229): deletes groups that have no members, together with their offsets.</summary>
-internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
+internal sealed class DeleteGroupsHandler(GroupCoordinator groups, IMetadataQuorum metadata) : IApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Delete, AclResourceType.Group));
 
@@ -20,7 +22,9 @@ internal sealed class DeleteGroupsHandler(GroupCoordinator groups) : IApiHandler
         var results = await groups.AskEachAsync(
             asked[true],
             groupId => groupId,
-            (shard, effects, groupId, now) => Result(groupId, shard.DeleteGroup(groupId, effects, now)),
+            (shard, effects, groupId, now) => FollowingGroup.RefusalOfDeletion(shard, metadata.Image, groupId, static (_, _) => true) is { } refusal
+                ? new() { GroupId = groupId, ErrorCode = ErrorCode.PolicyViolation, ErrorMessage = refusal }
+                : Result(groupId, shard.DeleteGroup(groupId, effects, now)),
             Result,
             context).ConfigureAwait(false);
         return new DeleteGroupsResponse { Results = [.. results, .. asked[false].Select(groupId => Result(groupId, ErrorCode.GroupAuthorizationFailed))] };

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -56,10 +57,12 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator groups, IMetadataQuor
             }
         }
 
-        var problems = new ErrorCode[offsets.Count];
+        var (problems, named) = (new ErrorCode[offsets.Count], offsets.ToHashSet());
         response.ErrorCode = await groups.AskAsync(
             request.GroupId,
-            (shard, effects, now) => shard.DeleteOffsets(request.GroupId, offsets, problems, effects, now),
+            (shard, effects, now) => FollowingGroup.RefusalOfDeletion(shard, metadata.Image, request.GroupId, (topic, partition) => named.Contains((topic, partition))) is null
+                ? shard.DeleteOffsets(request.GroupId, offsets, problems, effects, now)
+                : ErrorCode.PolicyViolation,
             static error => error,
             context,
             isForAnswer: true).ConfigureAwait(false);

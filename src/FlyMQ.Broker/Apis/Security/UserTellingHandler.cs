@@ -15,7 +15,7 @@ namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>
 /// Tells a mirror the verifiers of all users but admin. Passwords can be guessed from them, so it takes the right that
-/// could replace those passwords.
+/// could replace those passwords. A new mirror also asks for the <see cref="Handover"/> of its cluster.
 /// </summary>
 internal sealed class UserTellingHandler(
     IApiHandler<Request, Response> inner,
@@ -32,11 +32,11 @@ internal sealed class UserTellingHandler(
         );
 
     public ValueTask<Response> HandleAsync(Request request, RequestContext context) =>
-        request.Asker.Length == 0 ? inner.HandleAsync(request, context) : TellAsync(request, context);
+        request is { Asker: [], HandoverOf: "" } ? inner.HandleAsync(request, context) : TellAsync(request, context);
 
     private async ValueTask<Response> TellAsync(Request request, RequestContext context)
     {
-        if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
+        if (!context.IsAllowed(request.Asker is [] ? AclOperation.Describe : AclOperation.Alter, Resource.Cluster))
         {
             return new Response { ErrorCode = ErrorCode.ClusterAuthorizationFailed };
         }
@@ -48,6 +48,12 @@ internal sealed class UserTellingHandler(
         }
 
         var image = metadata.Image;
+        if (request.Asker is [])
+        {
+            var handover = image.Handovers.Find(each => each.SourceClusterId == request.HandoverOf);
+            return new Response { Handover = [.. handover?.Digests ?? []] };
+        }
+
         var users = image.Users.Values.Where(user => !UserNames.IsBuiltIn(user.Name));
         return new Response { Verifiers = ToldUsers.Of(image, users, Encoding.UTF8.GetString(request.Asker)) };
     }

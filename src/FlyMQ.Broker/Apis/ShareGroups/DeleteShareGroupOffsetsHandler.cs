@@ -1,7 +1,9 @@
 using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Requests.Authorization;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
@@ -10,7 +12,7 @@ using static FlyMQ.Protocol.Messages.ShareGroups.DeleteShareGroupOffsetsResponse
 namespace FlyMQ.Broker.Apis.ShareGroups;
 
 /// <summary>Handles DeleteShareGroupOffsets (KIP-932): a share group without members forgets its positions in some topics.</summary>
-internal sealed class DeleteShareGroupOffsetsHandler(GroupCoordinator groups)
+internal sealed class DeleteShareGroupOffsetsHandler(GroupCoordinator groups, IMetadataQuorum metadata)
     : IApiHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>
 {
     public RequiredAccess RequiredAccess { get; } =
@@ -32,14 +34,27 @@ internal sealed class DeleteShareGroupOffsetsHandler(GroupCoordinator groups)
             .. request.Topics.Select(topic => topic.TopicName).Distinct().Select(name => Check(name, context)),
         ];
         HashSet<Guid> ids = [.. topics.Select(topic => topic.TopicId)];
+        HashSet<string> names =
+        [
+            .. topics.Where(topic => topic.ErrorCode == ErrorCode.None).Select(topic => topic.TopicName),
+        ];
         HashSet<Guid> found = [];
+        string? refusal = null;
         var error =
             groupId.Length == 0
                 ? ErrorCode.InvalidGroupId
                 : await groups
                     .AskAsync(
                         groupId,
-                        (shard, effects, _) => shard.Shares.DeletePositions(groupId, ids, found, effects),
+                        (shard, effects, _) =>
+                        {
+                            refusal = FollowingGroup.RefusalOfDeletion(shard, metadata.Image, groupId, (topic, _) =>
+                                names.Contains(topic)
+                            );
+                            return refusal is null
+                                ? shard.Shares.DeletePositions(groupId, ids, found, effects)
+                                : ErrorCode.PolicyViolation;
+                        },
                         static error => error,
                         context,
                         isForAnswer: true
@@ -47,7 +62,7 @@ internal sealed class DeleteShareGroupOffsetsHandler(GroupCoordinator groups)
                     .ConfigureAwait(false);
         if (error != ErrorCode.None)
         {
-            return new DeleteShareGroupOffsetsResponse { ErrorCode = error };
+            return new DeleteShareGroupOffsetsResponse { ErrorCode = error, ErrorMessage = refusal };
         }
 
         foreach (

@@ -10,6 +10,10 @@ public sealed partial class DescribeUserScramCredentialsRequest
     [Tag(10_000)]
     public byte[] Asker { get; set; } = [];
 
+    /// <summary>FlyMQ's own: a new mirror asks what its source has taken over from the cluster with this id.</summary>
+    [Tag(10_001)]
+    public string HandoverOf { get; set; } = "";
+
     public sealed partial class UserName
     {
         public string Name { get; set; } = "";
@@ -30,6 +34,10 @@ public sealed partial class DescribeUserScramCredentialsResponse
     /// <summary>FlyMQ's own: the answer to <see cref="DescribeUserScramCredentialsRequest.Asker"/>.</summary>
     [Tag(10_000)]
     public byte[] Verifiers { get; set; } = [];
+
+    /// <summary>FlyMQ's own: the answer to <see cref="DescribeUserScramCredentialsRequest.HandoverOf"/>.</summary>
+    [Tag(10_001)]
+    public List<long> Handover { get; set; } = [];
 
     public sealed partial class DescribeUserScramCredentialsResult
     {

@@ -1,6 +1,11 @@
+using System.Net;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Client.Admin;
+using FlyMQ.Protocol;
+using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Server.Tests.Admin.Queues;
+using Wire = FlyMQ.Broker.Tests.Running.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 
@@ -9,6 +14,44 @@ namespace FlyMQ.Server.Tests.Admin.Mirrors;
 public sealed class MirroredQueueTests
 {
     private const int Tomorrow = 86_400;
+
+    [Fact]
+    public async Task A_group_that_would_be_copied_again_cannot_be_deleted()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var copy = both.Copy;
+        await both.Source.CreateAsync("jobs", 1);
+        await using (var there = QueueAt(both.Source))
+        {
+            await there.ProduceAsync(0, ("dead", 0), ("open", 0));
+            await (await there.TakeAsync()).RejectAsync();
+        }
+
+        await both.Source.Kafka.CommitAsync("billing", "jobs", 1);
+        await both.MirrorAsync();
+        await DeadAsync(copy, 0);
+        await both.CommittedAsync("billing", 1);
+
+        await copy.Api.RefusesAsync("DELETE groups/billing", null, 409, "follows the mirror old");
+        await copy.Api.RefusesAsync("DELETE groups/jobs", null, 409, "follows the mirror old");
+        await using var wire = await Wire.ConnectAsync(
+            new IPEndPoint(IPAddress.Loopback, copy.Broker.Listeners[0].Advertised.Port)
+        );
+        var offset = new OffsetDeleteRequest
+        {
+            GroupId = "billing",
+            Topics = [new() { Name = "jobs", Partitions = [new()] }],
+        };
+        var position = new DeleteShareGroupOffsetsRequest { GroupId = "jobs", Topics = [new() { TopicName = "jobs" }] };
+        Assert.Equal(ErrorCode.PolicyViolation, (await wire.AskAsync(offset)).ErrorCode);
+        Assert.Equal(ErrorCode.PolicyViolation, (await wire.AskAsync(position)).ErrorCode);
+
+        await copy.Kafka.CommitAsync("billing", "jobs", 2);
+        Assert.Contains("it follows anew", await copy.Api.ChangeAsync("DELETE groups/billing"));
+        await both.CommittedAsync("billing", 1);
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Groups: "jobs"));
+        Assert.DoesNotContain("follows", await copy.Api.ChangeAsync("DELETE groups/billing"));
+    }
 
     [Fact]
     public async Task After_a_forced_promotion_workers_get_the_unfinished_jobs_and_no_others()

@@ -72,6 +72,50 @@ public sealed class MirroredRightsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Failing_back_takes_the_revocations_and_passwords_of_the_second_site_and_keeps_those_of_the_first()
+    {
+        foreach (var user in new[] { "anna", "ben", "carl", "dora" })
+        {
+            await SetAsync(Source, user, "first");
+        }
+
+        await Source.AllowAsync(Write, Read, Join, Transact);
+        await Source.SetQuotaAsync("anna", 100);
+        await Copy.MirrorAsync(Source, users: true);
+        await _both.PromoteAsync(new PromoteMirror(Force: true));
+        await Copy.Api.ChangeAsync("DELETE mirrors/old");
+        await Copy.Api.AskAsync<AclChange>("DELETE acls?principal=User:anna&operation=Write");
+        await Copy.Api.ChangeAsync("DELETE users/ben");
+        await Copy.SetQuotaAsync("anna", 200);
+        await SetAsync(Copy, "anna", "second");
+        await SetAsync(Copy, "carl", "second");
+        await Copy.StopAsync();
+        await Copy.StartAsync();
+        await SetAsync(Source, "carl", "own");
+        await SetAsync(Source, "emil", "own");
+        await Source.AllowAsync(Read with { Operation = "Delete" });
+        await Source.Api.ChangeAsync("DELETE topics/shop.orders");
+
+        var plan = await Source.MirrorAsync(Copy, users: true);
+        await Copy.Api.ChangeAsync("DELETE users/dora");
+        await TwoBrokers.PromoteAsync(Source.Api, new PromoteMirror(QuietSeconds: 0));
+
+        string[] allowed = ["Read Group shop.new", "Read Topic shop.orders", "Delete Topic shop.orders"];
+        Assert.Equal(allowed, await Source.AllowedAsync([.. Work, .. allowed[1..]]));
+        Assert.Equal(
+            ["admin", "anna", "carl", "emil", "mirror"],
+            (await Source.Api.ListAsync<UserInfo>("users")).Select(user => user.Name)
+        );
+        Assert.True(await Source.LogsInAsync("anna", "second"));
+        Assert.True(await Source.LogsInAsync("carl", "own"));
+        Assert.Equal(200, await Source.QuotaAsync("anna"));
+        Assert.EndsWith(
+            "revoked rules (2), new passwords (1), deleted users (1).",
+            plan.Notes.Single(note => note.Reason == "failing_back").Summary
+        );
+    }
+
+    [Fact]
     public async Task Only_who_may_alter_the_source_gets_its_verifiers()
     {
         await Source.AllowAsync(

@@ -41,6 +41,32 @@ public sealed class PromotionProofTests
     }
 
     [Fact]
+    public async Task The_promotion_of_a_groups_input_waits_for_its_output_in_a_topic_that_stays()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        await Task.WhenAll(source.CreateAsync("input", 1), source.CreateAsync("output", 1));
+        await source.ProduceAsync("input", 0, "a", "b");
+        await source.Kafka.CommitAsync("worker", "input", 0);
+        await both.MirrorAsync();
+        await both.CommittedAsync("worker", 0);
+        await source.AllowAsync(new AclInfo("User:mirror", "Topic", "output", "Read") { Permission = "Deny" });
+        await both.UntilAsync(status => status.Topics[1].Partitions[0].Error is not null);
+        await source.ProduceAsync("output", 0, "A", "B");
+        await source.Kafka.CommitAsync("worker", "input", 2);
+        var input = new PromoteMirror(["input"], QuietSeconds: 0);
+
+        var held = await copy.Api.AskAsync<MirrorPromotion>("POST mirrors/old/promotion", input);
+
+        Assert.Contains("partition 0 of output", Assert.Single(held.WaitingFor).Summary);
+        Assert.Equal([0], await copy.Kafka.CommittedAsync("worker"));
+        await source.Api.AskAsync<AclChange>("DELETE acls?principal=User:mirror&permission=Deny");
+        await both.PromoteAsync(input);
+        Assert.Equal([2], await copy.Kafka.CommittedAsync("worker"));
+        Assert.Equal(["0=A", "1=B"], copy.Read("output", 0, 2));
+    }
+
+    [Fact]
     public async Task The_bucket_keeps_what_the_source_has_and_gives_the_last_batch_for_the_proof()
     {
         using var store = new WatchedStore();

@@ -59,9 +59,14 @@ internal static class RightsOfSites
             ?.Values["producer_byte_rate"];
 
     /// <summary>Creates the mirror <c>old</c> with rules and quotas, as the source's admin.</summary>
-    public static async Task MirrorAsync(this Site copy, Site source, string topics = ".*", bool users = false)
+    public static async Task<MirrorPlan> MirrorAsync(
+        this Site copy,
+        Site source,
+        string topics = ".*",
+        bool users = false
+    )
     {
-        await copy.Api.AskAsync<MirrorPlan>(
+        var plan = await copy.Api.AskAsync<MirrorPlan>(
             "POST mirrors",
             $$"""
             {"name": "old", "topics": "{{topics}}", "acls": true, "quotas": true, {{(users ? "\"users\": true," : "")}}
@@ -69,5 +74,6 @@ internal static class RightsOfSites
             """
         );
         await copy.RoundAsync(source);
+        return plan;
     }
 }
