@@ -30,10 +30,10 @@ public sealed class WholeTransactionsOfMirrorTests
         var warnings = await both.PromoteAsync(Forced with { Topics = ["debits"] });
         await both.PromoteAsync(Forced);
 
-        Assert.Equal(["1", "plain"], Committed(copy.Kafka, "debits"));
-        Assert.Equal(["1"], Committed(copy.Kafka, "credits"));
         Assert.Equal([1], await copy.Kafka.CommittedAsync("bank"));
         Assert.Equal([0], await copy.Kafka.CommittedAsync("younger"));
+        Assert.Equal(["1", "plain"], Committed(copy.Kafka, "debits"));
+        Assert.Equal(["1"], Committed(copy.Kafka, "credits"));
         Assert.Contains(warnings, warning => warning is { Reason: "transactions_withdrawn", Topic: "debits" });
         await copy.StopAsync();
         await copy.StartAsync();
