@@ -40,7 +40,13 @@ internal sealed class TransactionRules(Func<long?> takeProducerId)
         }
 
         var ongoing = state.Status == Ongoing ? state : Begin(state, nowMs);
-        return Step.To(ongoing with { Partitions = ongoing.Partitions.Union(partitions), UpdatedMs = nowMs });
+        return Step.To(
+            ongoing with
+            {
+                Partitions = ongoing.Partitions.Union(partitions),
+                UpdatedMs = NotBefore(state.UpdatedMs, nowMs),
+            }
+        );
     }
 
     /// <summary>Whether the producer may write in its transaction. The caller looks for the partitions.</summary>
@@ -67,7 +73,7 @@ internal sealed class TransactionRules(Func<long?> takeProducerId)
             Producer = state.Successor,
             NextProducerId = -1,
             Partitions = TransactionState.NoPartitions,
-            UpdatedMs = nowMs,
+            UpdatedMs = NotBefore(state.UpdatedMs, nowMs),
         };
 
     /// <summary>Gives the id to a new producer, or a new epoch to the one that has it.</summary>
@@ -162,13 +168,20 @@ internal sealed class TransactionRules(Func<long?> takeProducerId)
             RaisedEpoch = false,
         };
 
+    /// <summary>
+    /// Within an epoch, a mirror tells transactions apart by the times of their markers, so those rise also when the clock
+    /// steps back. A time that is further ahead than an hour was wrong, and would hold retention up.
+    /// </summary>
+    private static long NotBefore(long lastMs, long nowMs) => lastMs - nowMs is > 0 and < 3_600_000 ? lastMs : nowMs;
+
     private static ProducerIdentity Raise(ProducerIdentity producer) => producer.IsExhausted ? producer : producer.Next;
 
     private ProducerIdentity? NewIdentity() => takeProducerId() is { } id ? new ProducerIdentity(id, 0) : null;
 
     private Step Prepare(TransactionState state, bool commits, bool raisesEpoch, long nowMs)
     {
-        var prepared = state with { Status = commits ? PrepareCommit : PrepareAbort, UpdatedMs = nowMs };
+        var decidedAtMs = raisesEpoch ? nowMs : NotBefore(state.UpdatedMs + 1, nowMs);
+        var prepared = state with { Status = commits ? PrepareCommit : PrepareAbort, UpdatedMs = decidedAtMs };
         if (!raisesEpoch)
         {
             return Step.To(prepared);
