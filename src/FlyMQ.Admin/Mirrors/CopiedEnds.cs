@@ -28,6 +28,9 @@ internal sealed class CopiedEnds
         }
     }
 
+    private CopiedEnds(CopiedEnds other) =>
+        (Missing, Check, _partitions) = (other.Missing, other.Check, new(other._partitions));
+
     /// <summary>Null if no controller has one.</summary>
     public CheckReport? Check { get; }
 
@@ -56,6 +59,25 @@ internal sealed class CopiedEnds
         var request = new ReportRequest(ReportKind.MirroredTransactions, Mirror: mirror.Name);
         var (reports, missing) = await cluster.ReportsAsync(request, cancellation, ReadingWait);
         return new CopiedEnds(reports, missing, cluster.Backend.Parts.Metadata.Image);
+    }
+
+    /// <summary>The same without what the source's own promotion may withdraw.</summary>
+    public CopiedEnds Within(Dictionary<(string Topic, int Partition), SourceSavepoint> savepoints)
+    {
+        var within = new CopiedEnds(this);
+        foreach (var (id, saved) in savepoints)
+        {
+            if (_partitions.TryGetValue(id, out var led))
+            {
+                within._partitions[id] = led with
+                {
+                    Copied = Math.Min(led.Copied, saved.End),
+                    Stable = Math.Min(led.Stable, saved.Stable),
+                };
+            }
+        }
+
+        return within;
     }
 
     /// <summary>Null if its leader has not answered.</summary>

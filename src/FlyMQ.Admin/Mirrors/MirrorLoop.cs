@@ -194,10 +194,12 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         var groups = await copy.ReadAsync();
         _hold ??= new(cluster, stopping);
         var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
+        _comparison = _hold.HasMetNewPartitions ? _comparison with { PauseMs = 0 } : _comparison;
         await copy.WriteAsync(released ?? groups, areHeld: released is null);
         _groups = [.. groups.Select(group => group.Id)];
         _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
         var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);
+        read += _source!.Topics.Values.Sum(topic => (long)topic.Partitions.Count);
         read += groups.Sum(group => (group.Keys?.Count ?? 0) + (group.Jobs.Values.Sum(jobs => jobs.Bytes) >> 10));
         return (int)Math.Min(read * MsOfOffset, LongestOffsetsMs);
     }

@@ -33,6 +33,9 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
     /// <summary>The timestamp of the positions that were released last.</summary>
     public long? ReleasedReadAt { get; private set; }
 
+    /// <summary>The last call has begun to wait for partitions that are not here yet.</summary>
+    public bool HasMetNewPartitions { get; private set; }
+
     private TimeProvider Time => cluster.Backend.Parts.Time;
 
     private ClusterImage Image => cluster.Backend.Parts.Metadata.Image;
@@ -41,16 +44,13 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
     /// <returns>The newest ones that may be written now: these, earlier ones, or none.</returns>
     public async Task<T?> ReleaseAsync(T read, SourceCluster source, MirrorImage mirror, Findings findings)
     {
+        HasMetNewPartitions = false;
         var copied = await AskAsync(mirror);
         await BoundAsync(mirror, copied, findings);
         var released = await SettleAsync(mirror, copied, findings);
-        if (_pending is null && SavepointRules.Changes(TopicsOf(mirror), copied, true).Exists(HasMoved))
-        {
-            await Task.Delay(WithdrawalRules.MarkersSpread * 2, Time, cancellation);
-        }
-
+        Dictionary<(string, int), SourceSavepoint> ofSource = [];
         Ends ends = [];
-        if (!await findings.TryAsync(async () => ends = await EndsAsync(source, mirror, findings)))
+        if (!await findings.TryAsync(ReadAsync))
         {
             return released;
         }
@@ -70,7 +70,11 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
             return released;
         }
 
-        _pending = new Note(read, copied, ends, Time.GetTimestamp());
+        HasMetNewPartitions = ends.Keys.Any(id => Image.TopicOrNull(id.Topic)?.PartitionOrNull(id.Partition) is null);
+        _pending = new Note(read, copied.Within(ofSource), ends, Time.GetTimestamp())
+        {
+            IsProven = ofSource.Values.All(saved => saved.IsProven),
+        };
         for (var look = 0; look < Looks && _pending is not null; look++)
         {
             if (SavepointRules.FirstBehind(copied, ends) is not null)
@@ -83,6 +87,24 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
         }
 
         return released;
+
+        // The order matters: a transaction that is noted has made its partitions and written its records before.
+        async Task ReadAsync()
+        {
+            var changes = _pending is null ? SavepointRules.Changes(TopicsOf(mirror), copied, true) : [];
+            if (changes.Count > 0)
+            {
+                ofSource = await source.SavepointsAsync(TopicsOf(mirror), cancellation);
+                await Task.Delay(
+                    changes.Exists(HasMoved) ? WithdrawalRules.MarkersSpread * 2 : TimeSpan.Zero,
+                    Time,
+                    cancellation
+                );
+            }
+
+            await (_pending is null ? source.RefreshAsync(cancellation) : Task.CompletedTask);
+            ends = await EndsAsync(source, mirror, findings);
+        }
     }
 
     private static bool HasMoved(SavedTopic topic) => !topic.Partitions.IsEmpty;
@@ -110,7 +132,12 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
             }
         }
 
-        return await source.ReachableEndsAsync(topics, cancellation);
+        return await source.WantedEndsAsync(
+            Image,
+            Image.Mirrors.GetValueOrDefault(mirror.Name, mirror),
+            except: [],
+            cancellation
+        );
     }
 
     /// <summary>Stores the pending note's savepoint, if the copy has reached its ends.</summary>
@@ -122,7 +149,7 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
         }
 
         _pending = null;
-        if (!note.IsOvertaken && !await TrySaveAsync(mirror, note.Copied, isProven: true, findings))
+        if (!note.IsOvertaken && !await TrySaveAsync(mirror, note.Copied, note.IsProven, findings))
         {
             return null;
         }
@@ -207,5 +234,8 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
     {
         /// <summary>The savepoint has moved beyond it without a proof.</summary>
         public bool IsOvertaken { get; init; }
+
+        /// <summary>False if the source is a copy whose own savepoint is not proven.</summary>
+        public bool IsProven { get; init; }
     }
 }

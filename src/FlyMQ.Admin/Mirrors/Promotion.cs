@@ -197,13 +197,8 @@ internal sealed class Promotion
         var offsets = new OffsetCopy(Cluster, source, _mirror, _topics, ofOffsets, aborted);
         var before = new SourcePositions(await EndsAsync(), await offsets.ReadAsync());
         // A group's output may lie in a topic that stays.
-        var staying = _mirror
-            .TopicIds.Select(id => _image.TopicsById[id])
-            .Where(t => !t.Mirror!.IsPromoting)
-            .ExceptBy(names, t => t.Name);
-        var output = before.Groups.Any(group => group.Offsets.Count > 0)
-            ? await source.ReachableEndsAsync(staying, aborted)
-            : [];
+        var hasOutput = !IsWhole && before.Groups.Any(group => group.Offsets.Count > 0);
+        var output = hasOutput ? await source.WantedEndsAsync(_image, _mirror, except: names, aborted) : [];
         await Task.Delay(TimeSpan.FromSeconds(_body.QuietSeconds), _call.Parts.Time, aborted);
 
         // The order matters: offsets are written only if the copy has all that the source had after they were read, and
@@ -212,6 +207,7 @@ internal sealed class Promotion
         var copied = _copied = await CopiedEnds.AskAsync(Cluster, _mirror, topics: null, aborted);
         var behind = PromotionRules.WaitingFor(_topics, before, new(await EndsAsync(), groups), copied);
         behind.AddRange(PromotionRules.WaitingForOutput(output, copied));
+        behind.AddRange(PromotionRules.WaitingForProof(await source.SavepointsAsync(_topics, aborted)));
         await (_call.DryRun || behind.Count > 0 ? Task.CompletedTask : offsets.WriteAsync(groups));
         await source.RefreshAsync(aborted);
         var pending = await PendingAsync(source, findings);

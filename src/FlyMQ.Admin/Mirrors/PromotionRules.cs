@@ -84,6 +84,19 @@ internal static class PromotionRules
             ]
             : [];
 
+    /// <summary>A source that is a copy itself may have transactions in part.</summary>
+    public static IEnumerable<MirrorFinding> WaitingForProof(
+        Dictionary<(string Topic, int Partition), SourceSavepoint> savepoints
+    ) =>
+        from partition in savepoints
+        where !partition.Value.IsProven || partition.Value.End < partition.Value.LogEnd
+        group partition by partition.Key.Topic into topic
+        select new MirrorFinding(
+            "source_unproven",
+            $"The source copies {topic.Key} itself, and may have its last transactions in part. Let it catch up, or promote it first.",
+            topic.Key
+        );
+
     /// <summary>What the leaders have stored that no wait can mend. Only a forced promotion goes on with it.</summary>
     public static void AddUnproven(IEnumerable<TopicImage> topics, Findings findings)
     {

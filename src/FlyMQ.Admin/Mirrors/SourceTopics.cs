@@ -7,6 +7,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
+using ListedOffset = FlyMQ.Protocol.Messages.Data.ListOffsetsResponse.ListOffsetsPartitionResponse;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -29,9 +30,6 @@ internal static class SourceTopics
 {
     /// <summary>An answer has about 2 KiB for each.</summary>
     private const int TopicsOfRequest = 500;
-
-    /// <summary>Kafka tells this asker the end of its log, and a consumer only the high watermark.</summary>
-    private const int DebuggingReplica = -2;
 
     /// <summary>Whether the source has a topic, and no later one of its name. Either side may know no id.</summary>
     public static bool Lists(this SourceCluster source, string topic, Guid id) =>
@@ -92,8 +90,16 @@ internal static class SourceTopics
     /// Asks the leaders for the starts or the ends of all partitions of some topics. An end includes the records that
     /// <c>acks=1</c> has acknowledged, and that a hung follower keeps from being committed.
     /// </summary>
-    /// <param name="timestamp">One of <see cref="Partitions.ListOffsetsTimestamp"/>.</param>
+    /// <param name="timestamp">One of <see cref="ListOffsetsTimestamp"/>.</param>
     public static async Task<Dictionary<(string Topic, int Partition), long>> OffsetsAsync(
+        this SourceCluster source,
+        IEnumerable<string> topics,
+        long timestamp,
+        CancellationToken cancellation
+    ) => (await source.ListOffsetsAsync(topics, timestamp, cancellation)).ToDictionary(p => p.Key, p => p.Value.Offset);
+
+    /// <inheritdoc cref="OffsetsAsync"/>
+    public static async Task<Dictionary<(string Topic, int Partition), ListedOffset>> ListOffsetsAsync(
         this SourceCluster source,
         IEnumerable<string> topics,
         long timestamp,
@@ -112,14 +118,14 @@ internal static class SourceTopics
             failed: null,
             cancellation
         );
-        Dictionary<(string, int), long> offsets = [];
+        Dictionary<(string, int), ListedOffset> offsets = [];
         foreach (var topic in answers.SelectMany(answer => answer.Topics))
         {
             foreach (var partition in topic.Partitions)
             {
                 var action = $"get the offsets of partition {partition.PartitionIndex} of {topic.Name}";
                 RefusedException.ThrowIfError(partition.ErrorCode, action);
-                offsets[(topic.Name, partition.PartitionIndex)] = partition.Offset;
+                offsets[(topic.Name, partition.PartitionIndex)] = partition;
             }
         }
 
@@ -213,7 +219,7 @@ internal static class SourceTopics
     ) =>
         new()
         {
-            ReplicaId = DebuggingReplica,
+            ReplicaId = ListOffsetsRequest.DebuggingReplica,
             TimeoutMs = 10_000,
             Topics =
             [

@@ -25,13 +25,18 @@ internal sealed class TopicChanges
 /// <param name="replicas">The replication factor of new topics.</param>
 internal sealed class TopicRules(ClusterImage image, MirrorImage mirror, ConfigRules configs, int replicas)
 {
-    private readonly TextPattern _pattern = TextPattern.ForTopics(mirror.Settings.TopicPattern)!;
+    private readonly Func<string, bool> _isNew = NewNames(mirror);
+
+    /// <summary>Tells whether a mirror would begin to copy a topic that it does not have.</summary>
+    public static Func<string, bool> NewNames(MirrorImage mirror)
+    {
+        var pattern = TextPattern.ForTopics(mirror.Settings.TopicPattern)!;
+        return name =>
+            !mirror.IsPromoted && !mirror.Ended.ContainsKey(name) && !IsInternal(name) && pattern.IsMatch(name);
+    }
 
     /// <summary>Whether the mirror copies a topic now, or would begin to.</summary>
-    public bool IsWanted(string name) =>
-        OwnOrNull(name) is { } topic
-            ? !topic.Mirror!.IsPromoting
-            : !mirror.IsPromoted && !mirror.Ended.ContainsKey(name) && !IsInternal(name) && _pattern.IsMatch(name);
+    public bool IsWanted(string name) => OwnOrNull(name) is { } topic ? !topic.Mirror!.IsPromoting : _isNew(name);
 
     /// <param name="sources">The source's topics that are wanted.</param>
     public TopicChanges Compare(IReadOnlyList<SourceTopic> sources, Findings findings)

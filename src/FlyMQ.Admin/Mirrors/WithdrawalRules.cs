@@ -46,6 +46,7 @@ internal static class WithdrawalRules
             Warn(topic, [.. TailsOf(topic, copied)], lines, warnings);
         }
 
+        WarnOfRestored(copying, copied, warnings);
         if (promoted.Any(topic => TailsOf(topic, copied).Any()))
         {
             WarnOfOthers(copying, promoted.Count, copied, close, warnings);
@@ -129,9 +130,37 @@ internal static class WithdrawalRules
             warnings.Note(Unproven, summary, topic.Name);
         }
 
+        if (
+            tails.Exists(tail =>
+                tail.Later.Prepend(tail.Saved).Zip(tail.Later).Any(two => two.First.IsAfter(two.Second))
+            )
+        )
+        {
+            var summary =
+                $"{topic.Name} may have parts of transactions, because the times of their markers have gone back at the source.";
+            warnings.Note(Unproven, summary, topic.Name);
+        }
+
         MarkerTime LineFor(ProducerTail tail) => lines.GetValueOrDefault(tail.ProducerId, MarkerTime.None);
 
         bool LacksMarker(ProducerTail tail) => LineFor(tail).IsAfter(tail.Later is [.., var last] ? last : tail.Saved);
+    }
+
+    private static void WarnOfRestored(IReadOnlyList<TopicImage> copying, CopiedEnds copied, Findings warnings)
+    {
+        foreach (var topic in copying)
+        {
+            var shorter = (topic.Mirror!.Savepoint ?? MirrorSavepoint.Empty)
+                .Partitions.Where(saved => copied.Of(topic.Name, saved.Key)?.Copied < saved.Value.End)
+                .ToList();
+            if (shorter is [var first, ..])
+            {
+                var summary =
+                    $"{StatusRules.Name(topic, first.Key, shorter.Count)} has lost offsets below {first.Value.End} that it had copied, as in a restore. "
+                    + "Transactions that wrote to it may be there in part, and groups may stand beyond their input.";
+                warnings.Note(Unproven, summary, topic.Name);
+            }
+        }
     }
 
     private static void WarnOfOthers(

@@ -6,6 +6,7 @@ using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
@@ -175,6 +176,11 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         answer.Timestamp = found.TimestampMs;
         answer.Offset = found.Offset.Value;
         answer.LeaderEpoch = found.LeaderEpoch.Value;
+        if (request.ReplicaId == ListOffsetsRequest.DebuggingReplica && partition is { Mirror: not null, HasTransactions: true } && metadata?.Image is { } image)
+        {
+            TellSavepoint(image, partition, answer);
+        }
+
         if (version == 0 && found.Error == ErrorCode.None && found.Offset.Value >= 0)
         {
             // Version 0 expects a list of offsets, newest first (before KIP-79). Our list has the offset that was found and the log's start offset.
@@ -183,6 +189,17 @@ internal sealed class ListOffsetsHandler(PartitionSet partitions, HeavyWork heav
         }
 
         return found.Loading;
+    }
+
+    private static void TellSavepoint(ClusterImage image, Partition partition, PartitionAnswer answer)
+    {
+        var mark = image.TopicOrNull(partition.Id.TopicId)?.Mirror;
+        var isComing = mark is { IsPromoting: false } && MetadataVersions.Of(image) >= MetadataVersions.MirrorSavepoints;
+        if ((mark?.Savepoint ?? (isComing ? MirrorSavepoint.Empty : null)) is { } savepoint)
+        {
+            (_, answer.SavedStable, answer.SavedEnd) = savepoint[partition.Id.Partition];
+            answer.IsUnproven = !savepoint.IsProven;
+        }
     }
 
     // A negative timestamp is a code for a kind of lookup. This method returns the first API version that has the code, or short.MaxValue if the code is unknown.

@@ -7,6 +7,9 @@ namespace FlyMQ.Protocol.Messages.Data;
 [ApiRequest(ApiKey.ListOffsets, 0, 11, FlexibleSince = 6)]
 public sealed partial class ListOffsetsRequest
 {
+    /// <summary>As <see cref="ReplicaId"/>, it gets a leader's log end instead of its high watermark.</summary>
+    public const int DebuggingReplica = -2;
+
     public int ReplicaId { get; set; }
 
     [Since(2)]
@@ -70,5 +73,17 @@ public sealed partial class ListOffsetsResponse
 
         [Since(4)]
         public int LeaderEpoch { get; set; } = -1;
+
+        /// <summary>FlyMQ's own, for a mirror of a mirror: a promotion may still withdraw the transactions with markers from here on.</summary>
+        [Tag(10_000)]
+        public long SavedEnd { get; set; } = -1;
+
+        /// <summary>FlyMQ's own: no transaction below it has such a marker.</summary>
+        [Tag(10_001)]
+        public long SavedStable { get; set; } = -1;
+
+        /// <summary>FlyMQ's own: the transactions below <see cref="SavedEnd"/> may not be whole either.</summary>
+        [Tag(10_002)]
+        public bool IsUnproven { get; set; }
     }
 }

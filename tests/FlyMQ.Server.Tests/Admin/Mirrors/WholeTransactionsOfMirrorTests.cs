@@ -48,6 +48,87 @@ public sealed class WholeTransactionsOfMirrorTests
         Assert.Equal(["1", "plain", "2"], Committed(back.Kafka, "debits"));
     }
 
+    [Theory]
+    [InlineData("new topic")]
+    [InlineData("new partition")]
+    [InlineData("hidden")]
+    public async Task A_credit_in_a_partition_that_the_mirror_has_not_listed_holds_its_debit_back(string kind)
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        await Task.WhenAll(
+            source.CreateAsync("input", 1),
+            source.CreateAsync("debits", 1),
+            source.CreateAsync("credits", 1)
+        );
+        await source.ProduceAsync("input", 0, "1", "2");
+        await using var wire = await ConnectAsync(source);
+        var writer = await new WireProducer(wire, "bank", version2: true).InitAsync();
+        await TransferAsync(writer, 1);
+        await both.MirrorAsync();
+        await both.CommittedAsync("bank", 1);
+
+        var (topic, partition) = (kind == "new topic" ? "fresh" : "credits", kind == "new partition" ? 1 : 0);
+        var denied = kind switch
+        {
+            "new topic" => "DescribeConfigs",
+            "new partition" => "Read",
+            _ => "All",
+        };
+        await source.AllowAsync(new AclInfo("User:mirror", "Topic", topic, denied) { Permission = "Deny" });
+        if (kind == "new topic")
+        {
+            await source.CreateAsync(topic, 1);
+        }
+        else if (kind == "new partition")
+        {
+            await source.Kafka.Admin.CreatePartitionsAsync([new() { Topic = topic, IncreaseTo = 2 }]);
+        }
+
+        await both.UntilAsync(status => status.Problems.Count > 0);
+        await writer.SendAsync("debits", "2");
+        await writer.SendAsync(topic, "2", partition);
+        await writer.SendOffsetAsync("bank", "input", 2);
+        await writer.FinishAsync(commits: true);
+        await both.UntilAsync(status => status.Topics.Single(t => t.Name == "debits").Partitions[0].CopiedOffset == 4);
+        await RoundsAsync(both, copy.Api);
+        await source.StopAsync();
+        await both.PromoteAsync(Forced);
+
+        Assert.Equal([1], await copy.Kafka.CommittedAsync("bank"));
+        Assert.Equal(["1"], Committed(copy.Kafka, "debits"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_copy_of_a_copy_takes_no_transaction_for_whole_that_the_first_may_withdraw(bool isFirstPromoted)
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        await using var third = new Site();
+        await third.StartAsync(("storage.cleaner_backoff_ms", "20"));
+        (string, string)[] compacted =
+        [
+            ("cleanup.policy", "compact"),
+            ("segment.ms", "1"),
+            ("min.cleanable.dirty.ratio", "0"),
+        ];
+        await CopyUnevenlyAsync(both, both.Copy.Api, both.Copy.Kafka, version2: true, compacted);
+        await third.Api.AskAsync<MirrorPlan>("POST mirrors", new CreateMirror("old", new(AddressOf(both.Copy))));
+        await third.Api.UntilAsync<MirrorStatus>("mirrors/old", status =>
+            status.Topics is [_, { Partitions: [{ CopiedOffset: 9 }] }, _]
+        );
+
+        var unforced = new PromoteMirror(QuietSeconds: 3);
+        var held = await third.Api.AskAsync<MirrorPromotion>("POST mirrors/old/promotion?dry_run=true", unforced);
+        await (isFirstPromoted ? both.PromoteAsync(Forced) : both.Copy.StopAsync());
+        await TwoBrokers.PromoteAsync(third.Api, isFirstPromoted ? unforced with { QuietSeconds = 0 } : Forced);
+
+        Assert.Equal(["1", "plain"], Committed(third.Kafka, "debits"));
+        Assert.Equal(["1"], Committed(third.Kafka, "credits"));
+        Assert.Contains(held.WaitingFor, finding => finding is { Reason: "source_unproven", Topic: "debits" });
+    }
+
     [Fact]
     public async Task An_operator_may_keep_the_parts()
     {
@@ -226,6 +307,16 @@ public sealed class WholeTransactionsOfMirrorTests
         await source.StopAsync();
 
         Task UntilAsync(Func<MirrorStatus, bool> isWanted) => copy.UntilAsync("mirrors/old", isWanted, pauseMs: 20);
+    }
+
+    /// <summary>Waits for three rounds of offsets, which a transaction needs to get below the savepoint.</summary>
+    private static async Task RoundsAsync(TwoBrokers both, Api copy)
+    {
+        foreach (var group in new[] { "first", "second", "third" })
+        {
+            await both.Source.Kafka.CommitAsync(group, "input", 0);
+            await copy.UntilAsync<MirrorStatus>("mirrors/old", status => status.Groups.Contains(group), pauseMs: 20);
+        }
     }
 
     private static async Task TransferAsync(WireProducer writer, int number)

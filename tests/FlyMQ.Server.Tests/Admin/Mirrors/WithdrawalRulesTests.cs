@@ -38,7 +38,17 @@ public sealed class WithdrawalRulesTests
 
         Assert.Equal(("", ""), Decide(none with { Open = new(3, 1000) }));
         Assert.Equal(("", "transactions_unproven"), Decide(none with { Open = new(2, 995) }));
+        Assert.Equal("transactions_unproven", Decide(none with { Saved = new(3, 950), Later = [new(3, 900)] }).Reasons);
         Save(isProven: false, end: 20);
+        Assert.Equal(("", "transactions_unproven transactions_unproven"), Decide(none));
+    }
+
+    [Fact]
+    public void A_log_that_a_restore_has_left_shorter_than_its_savepoint_is_listed()
+    {
+        Save(isProven: true, end: 21);
+
+        var none = new ProducerTail(7, MarkerTime.None, [], MarkerTime.None);
         Assert.Equal(("", "transactions_unproven transactions_unproven"), Decide(none));
     }
 
