@@ -66,6 +66,9 @@ public interface IPartitionLog
     /// <summary>Offsets below it may have no batch, because this replica or its leader was cleaned. A gap above it is damage.</summary>
     Offset GapsBelow => Offset.Zero;
 
+    /// <summary>The records that this replica's cleaner has removed since the log was opened, or more. It rises before a reader can miss one.</summary>
+    long CleanedRecords => 0;
+
     /// <summary>Transaction markers below it may be gone, and aborted records below it are. It rises before a reader can miss a marker.</summary>
     Offset MarkersRemovedBelow => Offset.Zero;
 

@@ -121,6 +121,8 @@ internal sealed partial class PartitionLog : IPartitionLog
 
     public Offset GapsBelow => State.Cleaner.Progress.GapsBelow;
 
+    public long CleanedRecords => State.Cleaner.CleanedRecords;
+
     public Offset MarkersRemovedBelow => State.Cleaner.Progress.MarkersRemovedBelow;
 
     public CleaningFigures? Cleaning => Config.Compaction is null ? null : State.Cleaner.Figures;

@@ -56,6 +56,7 @@ internal sealed class ShareCopy(IReadOnlyDictionary<string, TopicImage> topics)
                 },
             ],
         };
+        letters.TakeCompactedPart(next == share.NextOffset ? jobs.Head : new());
         var range = new ShareJobsValue
         {
             Head = VersionPrefixed.Encode(letters, version: 0),

@@ -107,6 +107,8 @@ internal sealed class LedShare : IPartitionWatcher
     /// <inheritdoc cref="LedWindow.IsStuck"/>
     public bool IsStuck => _isStuck;
 
+    private bool IsCopy => _parts.Metadata.Image.TopicOrNull(Key.Partition.TopicId)?.Mirror is not null;
+
     public void Start()
     {
         lock (_gate)
@@ -127,7 +129,9 @@ internal sealed class LedShare : IPartitionWatcher
         // After an unclean election, other records may have the offsets that the last leader has read.
         var known = Partition.EndOfEpoch(Epoch, new LeaderEpoch(loaded.State!.Head.NextOffsetEpoch)).EndOffset;
         var endOffset = known >= Offset.Zero ? known : Partition.View.EndOffset;
-        var window = new ShareWindow(loaded.State, ShareLogs.Of(Partition, startOffset, endOffset), Rules(), Counters);
+        var rules = Rules();
+        var log = ShareLogs.Of(Partition, startOffset, endOffset, rules.ReadsCommitted);
+        var window = new ShareWindow(loaded.State, log, rules, Counters);
         window.BoundDueTimes(Now());
         window.Tick(Now());
         lock (_gate)
@@ -374,9 +378,7 @@ internal sealed class LedShare : IPartitionWatcher
         {
             // A record of the dead-letter topic is there already. Its letter would be the group's next job, for ever.
             DeadLetterTopic = rules.DeadLetterTopic == Partition.Topic ? "" : rules.DeadLetterTopic,
-            IsMirrored =
-                Partition.Log.Config.Compaction is null
-                && _parts.Metadata.Image.TopicOrNull(Key.Partition.TopicId)?.Mirror is not null,
+            IsMirrored = Partition.Log.Config.Compaction is null && IsCopy,
         };
     }
 
@@ -393,6 +395,10 @@ internal sealed class LedShare : IPartitionWatcher
         {
             _imageVersion = version;
             window.Follow(Rules(), now);
+            if (!IsCopy)
+            {
+                window.EndCompactedPartAt(Partition.View.EndOffset.Value, now);
+            }
         }
 
         _led.Follow(Partition.View.LogStartOffset.Value, LacksMemory(), now);

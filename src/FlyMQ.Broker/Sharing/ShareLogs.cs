@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Sharing;
 /// <summary>Tells a window what it needs to know of its partition's log.</summary>
 internal static class ShareLogs
 {
-    public static ShareLog Of(Partition partition, long startOffset, Offset endOffset)
+    public static ShareLog Of(Partition partition, long startOffset, Offset endOffset, bool readsCommitted)
     {
         // Any part of a compacted topic that is read from the bucket may have gaps.
         var log = partition.Log;
@@ -24,16 +24,16 @@ internal static class ShareLogs
         return new ShareLog(startOffset, endOffset.Value, compactedBelow.Value)
         {
             NonJobsBetween = (from, until) => partition.SkippedByTransactions(new Offset(from), new Offset(until)),
-            MissingBelow = offset => MissingBelow(partition, new Offset(offset)),
-            JobsBetween = (from, until) => JobsBetween(partition, new Offset(from), new Offset(until)),
+            Removed = () => RemovalsOf(partition),
+            JobsBetween = (from, until) => JobsBetween(partition, new Offset(from), new Offset(until), readsCommitted),
         };
     }
 
     /// <summary>Has the bucket's manifest downloaded, if that is needed to count the jobs from an offset on.</summary>
-    /// <returns>False until it is there, and while an empty copy has not heard of its source.</returns>
+    /// <returns>False until it is there, and while an empty copy does not know where it begins.</returns>
     public static bool PrepareCount(Partition partition, long offset)
     {
-        if (IsCompactedCopy(partition) && partition is { SourceEnd: < 0, View.EndOffset.Value: 0 })
+        if (IsCompactedCopy(partition) && partition is { SourceEnd: not 0, View.EndOffset.Value: 0 })
         {
             return false;
         }
@@ -58,20 +58,21 @@ internal static class ShareLogs
     private static Offset LocalStartOf(Partition partition) =>
         partition.View.Tier?.ServedFrom ?? partition.Log.StartOffset;
 
-    private static long JobsBetween(Partition partition, Offset from, Offset until)
+    /// <summary>Each offset counts that is not known to lack a job, also one that a mirror has yet to copy.</summary>
+    private static long JobsBetween(Partition partition, Offset from, Offset until, bool readsCommitted)
     {
         // The log knows the number of records only for whole segments, so the first one is looked into.
         var (log, jobs) = (partition.Log, 0L);
-        (from, until) = (Offset.Max(from, partition.View.LogStartOffset), Offset.Min(until, partition.View.EndOffset));
-        if (from > LocalStartOf(partition) && from < until)
+        from = Offset.Max(from, partition.View.LogStartOffset);
+        var end = Offset.Min(log.EndOfSegment(from), Offset.Min(until, partition.View.EndOffset));
+        if (from > Offset.Zero && from >= LocalStartOf(partition) && from < end)
         {
-            var end = Offset.Min(log.EndOfSegment(from), until);
             (jobs, from) = JobsOfBatch(partition, from, end);
             jobs += from < end ? log.CountRecords(from, end) : 0;
-            from = Offset.Max(from, end);
+            from = end;
         }
 
-        return jobs + (from < until ? until - from - SkippedBetween(partition, from, until) : 0);
+        return jobs + (from < until ? until - from - LeastMissing(partition, from, until, readsCommitted) : 0);
     }
 
     /// <returns>The jobs from an offset on in the batch that has it, and the offset after them.</returns>
@@ -91,30 +92,33 @@ internal static class ShareLogs
         }
     }
 
-    private static long SkippedBetween(Partition partition, Offset from, Offset until)
+    private static long LeastMissing(Partition partition, Offset from, Offset until, bool readsCommitted)
     {
-        var (skipped, local, end) = (
-            partition.SkippedBetween(from, until),
-            LocalStartOf(partition),
-            partition.View.EndOffset
-        );
-        if (partition.Remote is not { } remote || from >= local || until < local)
+        var (local, end) = (Offset.Max(from, LocalStartOf(partition)), partition.View.EndOffset);
+        var missing = partition.Log.EstimateRemoved(local, until);
+        if (partition.Remote is { } remote && from < local)
         {
-            return skipped;
+            // A range of the bucket may reach into the local log. What it lacks beyond that log's gaps lies below.
+            var below = remote.EstimateRemoved(from, end) - partition.SkippedBetween(local, end);
+            missing += Math.Max(below, remote.EstimateRemoved(from, local));
         }
 
-        // A range of the bucket may reach into the local log. What it lacks was removed below that.
-        var removed = remote.EstimateRemoved(from, end) - partition.SkippedByTransactions(local, end);
-        return skipped + Math.Max(0, removed - remote.EstimateRemoved(from, local));
+        // For other groups an aborted record is a job.
+        return readsCommitted
+            ? Math.Max(missing, partition.LeastSkippedBetween(from, Offset.Min(until, end)).Count)
+            : missing;
     }
 
-    private static long? MissingBelow(Partition partition, Offset offset)
+    private static Removals? RemovalsOf(Partition partition)
     {
+        // Another leader has its own counter, and a later start takes ranges out of the bucket's sum. Both only rise.
         var view = partition.View;
-        var until = Offset.Min(offset, view.EndOffset);
-        var start = Offset.Min(view.LogStartOffset, until);
-        return partition.Remote is { KnowsRanges: false } && start < LocalStartOf(partition)
+        var remote = view.LogStartOffset < LocalStartOf(partition) ? partition.Remote : null;
+        return remote is { KnowsRanges: false }
             ? null
-            : start.Value + SkippedBetween(partition, start, until);
+            : new Removals(
+                Era: view.LeaderEpoch.Value + view.LogStartOffset.Value,
+                partition.Log.CleanedRecords + (remote?.EstimateRemoved(Offset.Zero, view.EndOffset) ?? 0)
+            );
     }
 }

@@ -10,13 +10,15 @@ namespace FlyMQ.Partitions.Sharing;
 /// </remarks>
 internal sealed class LogCursor
 {
+    private static readonly Removals Unknown = new(Era: -1, Records: 0);
+
     private readonly WindowState _state;
     private readonly JobFates _fates;
     private readonly ShareLog _log;
     private long _compactedBelow,
         _compactedFrom,
-        _missingAtFirst,
         _compactedJobsLeft;
+    private Removals _removedAtFirst;
 
     /// <summary>The records from <see cref="NextOffset"/> up to this one are known to have no delay.</summary>
     private long _undelayedUntil;
@@ -32,12 +34,12 @@ internal sealed class LogCursor
         );
         _compactedBelow = head.CompactedBelow < 0 ? log.CompactedBelow : head.CompactedBelow;
         _compactedFrom = head.CompactedFrom;
-        _missingAtFirst = head.MissingAtFirst;
+        _removedAtFirst = new(head.RemovalEra, head.RemovedAtFirst);
         _compactedJobsLeft = head.CompactedJobsLeft;
         if (head.CompactedBelow < 0 && IsInCompactedPart && log.JobsBetween is { } jobsBetween)
         {
             _compactedFrom = NextOffset;
-            _missingAtFirst = MissingBelow(long.MaxValue) ?? 0;
+            _removedAtFirst = log.Removed?.Invoke() ?? Unknown;
             _compactedJobsLeft = jobsBetween(NextOffset, _compactedBelow);
         }
     }
@@ -58,7 +60,7 @@ internal sealed class LogCursor
         {
             head.CompactedBelow = IsInCompactedPart ? _compactedBelow : 0;
             head.CompactedFrom = _compactedFrom;
-            head.MissingAtFirst = _missingAtFirst;
+            (head.RemovalEra, head.RemovedAtFirst) = _removedAtFirst;
             head.CompactedJobsLeft = _compactedJobsLeft;
         }
     }
@@ -73,6 +75,22 @@ internal sealed class LogCursor
     }
 
     public void ForgetUndelayed() => _undelayedUntil = 0;
+
+    /// <summary>Ends the compacted part with the log. A mirror that is promoted early never copies the rest.</summary>
+    public void EndCompactedPartAt(long endOffset, ShareTime now)
+    {
+        if (IsInCompactedPart && endOffset < _compactedBelow)
+        {
+            _compactedJobsLeft -= _compactedBelow - endOffset;
+            _compactedBelow = endOffset;
+            if (!IsInCompactedPart)
+            {
+                LoseUnread(Death.Compacted, now);
+            }
+
+            _state.Changes.RequestStore();
+        }
+    }
 
     public ref WindowRecord ReadNext(ShareTime now)
     {
@@ -176,24 +194,31 @@ internal sealed class LogCursor
         }
     }
 
-    private long? MissingBelow(long offset) => _log.MissingBelow?.Invoke(offset);
-
     private void MoveTo(long offset, Death death, ShareTime now)
     {
         var leavesCompactedPart = IsInCompactedPart && offset >= _compactedBelow;
         NextOffset = offset;
-        if (!leavesCompactedPart)
+        if (leavesCompactedPart)
         {
-            return;
+            LoseUnread(death, now);
         }
+    }
 
-        // The first count may be too high after a purge within a segment. So no more are lost than the log has removed since.
-        var removed = MissingBelow(long.MaxValue) - _missingAtFirst;
-        if (Math.Min(_compactedJobsLeft, removed ?? _compactedJobsLeft) is > 0 and var jobs)
+    /// <summary>Counts the jobs of the compacted part that the cursor has not met there as dead.</summary>
+    private void LoseUnread(Death death, ShareTime now)
+    {
+        // The first count may be too high. So no more are lost than the log has removed since, if that is known.
+        var removed =
+            _log.Removed?.Invoke() is var (era, records)
+            && era == _removedAtFirst.Era
+            && records >= _removedAtFirst.Records
+                ? records - _removedAtFirst.Records
+                : long.MaxValue;
+        if (Math.Min(_compactedJobsLeft, removed) is > 0 and var jobs)
         {
             _fates.Lose(_compactedFrom, _compactedBelow - 1, jobs, death, now);
         }
 
-        (_compactedFrom, _compactedBelow, _missingAtFirst, _compactedJobsLeft) = (0, 0, 0, 0);
+        (_compactedFrom, _compactedBelow, _removedAtFirst, _compactedJobsLeft) = (0, 0, Unknown, 0);
     }
 }

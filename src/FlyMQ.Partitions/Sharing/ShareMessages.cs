@@ -21,12 +21,15 @@ internal readonly record struct ShareLog(long StartOffset, long EndOffset, long 
     /// <summary>Counts the markers and aborted records from one offset up to another. Null if there are none.</summary>
     public Func<long, long, long>? NonJobsBetween { get; init; }
 
-    /// <summary>Counts the log's offsets below one that have no job, or too few within a segment. Null while it cannot tell.</summary>
-    public Func<long, long?>? MissingBelow { get; init; }
+    /// <summary>Tells how much compaction has removed. Null while it cannot tell.</summary>
+    public Func<Removals?>? Removed { get; init; }
 
-    /// <summary>Counts the jobs that the log has from one offset up to another. May read files.</summary>
+    /// <summary>Counts the jobs from one offset up to another, and never too few. May read files.</summary>
     public Func<long, long, long>? JobsBetween { get; init; }
 }
+
+/// <summary>A reading of a counter. Between two of one era, the log has lost no more records than their difference.</summary>
+internal readonly record struct Removals(long Era, long Records);
 
 /// <summary>Consecutive records that a fetch has acquired.</summary>
 /// <param name="Deliveries">Includes this one.</param>

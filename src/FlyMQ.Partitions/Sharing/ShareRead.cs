@@ -110,7 +110,7 @@ internal sealed class ShareRead : IDisposable
             : throw new CorruptRecordException(fault);
     }
 
-    /// <summary>Counts the first batch's jobs from an offset on. Of a large batch it gives the least that it can have.</summary>
+    /// <summary>Counts the first batch's jobs from an offset on. Of a large batch it gives the most that it can have.</summary>
     /// <exception cref="CorruptRecordException">It is damaged.</exception>
     public long CountInFirst(long from)
     {
@@ -123,7 +123,7 @@ internal sealed class ShareRead : IDisposable
         if (opened is null)
         {
             RecordBatchHeader.TryRead(_contents[0].Span, out var header);
-            return Math.Max(0, header.RecordCount - Math.Max(0, from - _batches[0].First));
+            return Math.Min(header.RecordCount, _batches[0].Last + 1 - from);
         }
 
         var count = 0L;

@@ -255,6 +255,13 @@ internal sealed class ShareWindow
         }
     }
 
+    /// <inheritdoc cref="LogCursor.EndCompactedPartAt"/>
+    public void EndCompactedPartAt(long endOffset, ShareTime now)
+    {
+        _cursor.EndCompactedPartAt(endOffset, now);
+        _state.Flush();
+    }
+
     /// <summary>Takes in that no record from one offset up to another has a delay. They need no room before they are acquired.</summary>
     /// <param name="from">An earlier <see cref="OffsetToInspect"/>.</param>
     public void NoteUndelayed(long from, long until) => _cursor.NoteUndelayed(from, until);

@@ -20,6 +20,13 @@ internal sealed class CleanerState
         set => _progress = value;
     }
 
+    /// <summary>Raised under the log's gate. See <see cref="IPartitionLog.CleanedRecords"/>.</summary>
+    public long CleanedRecords
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Replaced by the cleaner.</summary>
     public CleaningFigures Figures
     {

@@ -63,6 +63,7 @@ internal sealed class SegmentSwap(LogStore store, PartitionLog log)
             // A follower may have appended after a gap meanwhile.
             var gapsBelow = Offset.Max(progress.GapsBelow, _state.Cleaner.Progress.GapsBelow);
             _state.Cleaner.Progress = progress with { GapsBelow = gapsBelow };
+            _state.Cleaner.CleanedRecords += Math.Max(0, old.Sum(one => one.Records.Value) - cleaned.Records.Value);
             _state.ReplaceSegments(first, old.Length, cleaned);
             _state.Records.CountBelowStart();
         }

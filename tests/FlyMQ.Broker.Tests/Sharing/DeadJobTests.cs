@@ -1,17 +1,13 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Broker.Tests.Mirroring;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Sharing;
-using FlyMQ.Protocol;
-using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Records;
+using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
 using static FlyMQ.Partitions.Sharing.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
@@ -61,187 +57,6 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
 
         Assert.Equal("cut", await worker.FetchAsync());
         Assert.Equal(1, ShareOf(broker, scene).Counters[ShareEvent.DelayCut]);
-    }
-
-    [Fact]
-    public async Task A_job_that_compaction_takes_is_dead_only_for_a_group_that_had_begun()
-    {
-        await using var own = await TieredBroker.StartAsync();
-        await using var scene = await ShareScene.OpenAsync(own);
-        await TieredBroker.SetAsync(
-            scene.Admin,
-            scene.Topic,
-            ("cleanup.policy", "compact"),
-            ("min.cleanable.dirty.ratio", "0")
-        );
-        var (worker, log) = (await scene.JoinAsync(), PartitionOf(own, scene).Log);
-        await worker.GetsNothingAsync();
-        await scene.UntilProgressAsync(0, 0);
-        foreach (var record in (string[])["a=1", "b=1", "a=2"])
-        {
-            await scene.ProduceAsync(record);
-        }
-
-        log.EndSegment();
-        await scene.ProduceAsync("c=1");
-        await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, new(3)) == 1, "the cleaner");
-
-        Assert.Equal("b=1 a=2 c=1", await FetchAsync(worker, jobs: 3));
-        Assert.Equal(["0 Compacted"], DeadOf(own, scene));
-        await using var later = await ShareScene.OpenAsync(own);
-        var reading = later.Reading(scene.Topic, scene.TopicId);
-        var newcomer = await reading.JoinAsync();
-        Assert.Equal("b=1 a=2 c=1", await FetchAsync(newcomer, jobs: 3));
-        Assert.Empty(DeadOf(own, reading));
-        await newcomer.Connection.DisposeAsync();
-    }
-
-    [Fact]
-    public async Task Jobs_that_a_second_pass_of_compaction_takes_are_dead()
-    {
-        await using var own = await TieredBroker.StartAsync();
-        await using var scene = await ShareScene.OpenAsync(own);
-        await TieredBroker.SetAsync(
-            scene.Admin,
-            scene.Topic,
-            ("cleanup.policy", "compact"),
-            ("min.cleanable.dirty.ratio", "0")
-        );
-        var log = PartitionOf(own, scene).Log;
-        async Task CompactAsync(int removed, string last, params string[] records)
-        {
-            await scene.ProduceAsync(records);
-            log.EndSegment();
-            await scene.ProduceAsync(last);
-            await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, log.EndOffset) == removed, "the cleaner");
-        }
-
-        await CompactAsync(removed: 1, "x=1", "a=0", "a=1", "b=1", "c=1");
-        await AlterAsync(scene, offset: 0);
-        await TieredBroker.UntilAsync(() => ShareOf(own, scene) is not null, "the leader's load");
-        await ShareOf(own, scene).UntilUsableAsync(default);
-        await CompactAsync(removed: 3, "y=1", "a=2", "c=2");
-
-        Assert.Equal("b=1 x=1 a=2 c=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 5));
-        ShareOf(own, scene)
-            .Change(window => Assert.Equal([(5, 2)], window.Gone.Select(range => ((int)range.Death, range.Count))));
-    }
-
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_group_that_begins_within_a_segment_counts_just_its_jobs_that_compaction_takes(bool inOneBatch)
-    {
-        await using var own = await TieredBroker.StartAsync();
-        await using var scene = await ShareScene.OpenAsync(own);
-        var log = PartitionOf(own, scene).Log;
-        async Task CompactAsync(int removed, string last, params string[] records)
-        {
-            foreach (var batch in records.Chunk(inOneBatch ? records.Length : 1))
-            {
-                await scene.ProduceAsync(batch);
-            }
-
-            log.EndSegment();
-            await scene.ProduceAsync(last);
-            await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, log.EndOffset) == removed, "the cleaner");
-        }
-
-        await TieredBroker.SetAsync(
-            scene.Admin,
-            scene.Topic,
-            ("cleanup.policy", "compact"),
-            ("min.cleanable.dirty.ratio", "0")
-        );
-        await CompactAsync(removed: 3, "x=1", "z=0", "a=0", "b=0", "z=1", "a=1", "c=0", "b=1", "d=1");
-        await AlterAsync(scene, offset: 4);
-        await TieredBroker.UntilAsync(() => ShareOf(own, scene) is not null, "the leader's load");
-        await ShareOf(own, scene).UntilUsableAsync(default);
-
-        // The job of the key z lies before the group's start.
-        await CompactAsync(removed: 6, "y=1", "z=2", "a=2", "c=2");
-
-        Assert.Equal("b=1 d=1 x=1 z=2 a=2 c=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 7));
-        ShareOf(own, scene)
-            .Change(window =>
-                Assert.Equal([(Death.Compacted, 2)], window.Gone.Select(range => ((Death)range.Death, range.Count)))
-            );
-    }
-
-    [Fact]
-    public async Task A_mirrors_copy_counts_the_jobs_that_compaction_takes_but_not_the_earlier_gaps_of_its_source()
-    {
-        const string Topic = MirroringBroker.Topic;
-        (string, string)[] compacted = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0")];
-        await using var source = await MirroringBroker.StartAsync();
-        await using var copy = await MirroringBroker.StartAsync();
-        var there = await source.ConnectAsync();
-        await using var writer = new ShareScene(source, there, Topic, await there.CreateAsync(Topic, 1, compacted));
-        async Task CompactAsync(MirroringBroker at, int removed, string last)
-        {
-            var log = at.Partition.Log;
-            log.EndSegment();
-            await writer.ProduceAsync(last);
-            await TieredBroker.UntilAsync(() => log.EstimateRemoved(default, log.EndOffset) == removed, "the cleaner");
-        }
-
-        await writer.ProduceAsync("a=0", "a=1");
-        await CompactAsync(source, removed: 1, "x=1");
-        await copy.MirrorAsync(source, compacted);
-        await using var scene = new ShareScene(
-            copy,
-            await copy.ConnectAsync(),
-            Topic,
-            copy.Metadata.Image.Topics[Topic].Id
-        );
-        await scene.Admin.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [scene.Group] });
-        await copy.ReachesAsync(3);
-        await AlterAsync(scene, offset: 0);
-        await TieredBroker.UntilAsync(() => ShareOf(copy, scene) is not null, "the leader's load");
-        await ShareOf(copy, scene).UntilUsableAsync(default);
-        await writer.ProduceAsync("b=1");
-        await writer.ProduceAsync("b=2");
-        await copy.ReachesAsync(5);
-        await CompactAsync(copy, removed: 2, "y=1");
-
-        Assert.Equal("a=1 x=1 b=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 4));
-        Assert.Equal(["3 Compacted"], DeadOf(copy, scene));
-    }
-
-    [Fact]
-    [Trait("long", "queues")]
-    public async Task A_group_that_begins_before_its_leader_has_the_manifest_counts_the_jobs_that_compaction_takes()
-    {
-        // The group is to begin before the next round of the upkeep reads the manifest.
-        await using var own = await TieredBroker.StartAsync(options => options with { RoundMs = 400 });
-        await using var scene = await ShareScene.OpenAsync(own);
-        await TieredBroker.SetAsync(
-            scene.Admin,
-            scene.Topic,
-            ("remote.storage.enable", "true"),
-            ("cleanup.policy", "compact"),
-            ("min.cleanable.dirty.ratio", "0")
-        );
-        var partition = PartitionOf(own, scene);
-        async Task CompactAsync(string last, params string[] records)
-        {
-            await scene.ProduceAsync(records);
-            partition.Log.EndSegment();
-            var end = partition.Log.EndOffset;
-            await scene.ProduceAsync(last);
-            await TieredBroker.UntilAsync(() => partition.View.LocalStartOffset >= end, "the cleaner");
-        }
-
-        await CompactAsync("x=1", "a=0", "a=1", "b=1", "c=1");
-        ((FlyMQ.Tiering.TieredLog)partition.Remote!).ForgetLeadership();
-        await AlterAsync(scene, offset: 0);
-        await TieredBroker.UntilAsync(() => ShareOf(own, scene) is not null, "the leader's load");
-        await ShareOf(own, scene).UntilUsableAsync(default);
-        await CompactAsync("y=1", "a=2", "c=2");
-
-        Assert.Equal("b=1 x=1 a=2 c=2 y=1", await FetchAsync(await scene.JoinAsync(), jobs: 5));
-        ShareOf(own, scene)
-            .Change(window =>
-                Assert.Equal([(Death.Compacted, 2)], window.Gone.Select(range => ((Death)range.Death, range.Count)))
-            );
     }
 
     [Fact]
@@ -394,48 +209,6 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
 
         Assert.Equal((1, 0), await scene.ProgressAsync());
         Assert.Empty(DeadOf(broker, scene));
-    }
-
-    private static Task AlterAsync(ShareScene scene, long offset)
-    {
-        var request = new AlterShareGroupOffsetsRequest
-        {
-            GroupId = scene.Group,
-            Topics = [new() { TopicName = scene.Topic, Partitions = [new() { StartOffset = offset }] }],
-        };
-        return Until.TrueAsync(
-            async () => (await scene.Admin.AskAsync(request)).ErrorCode == ErrorCode.None,
-            "the reset"
-        );
-    }
-
-    private static Partition PartitionOf(TestBroker at, ShareScene scene) => at.Broker.Partitions.Find(scene.Topic, 0)!;
-
-    private static LedShare ShareOf(TestBroker at, ShareScene scene) =>
-        at.Broker.Sharing.Shares.Find(new(scene.Group, new(scene.TopicId, 0)))!;
-
-    private static List<string> DeadOf(TestBroker at, ShareScene scene)
-    {
-        DeadContent? dead = null;
-        ShareOf(at, scene)
-            .Change(window => dead = DeadTally.Of(window.ColdPages, window.Gone, new("", 0, 0, 0), Death.None, 100));
-        return [.. dead?.Listed.Select(one => $"{one.First} {one.Reason}") ?? []];
-    }
-
-    private static async Task RedriveAsync(TestBroker at, ShareScene scene) =>
-        await at.Broker.Sharing.Leaders.ChangeDeadAsync(new(ShareOf(at, scene).Key, new(Discards: false)), default);
-
-    private static async Task<string> FetchAsync(Worker worker, int jobs)
-    {
-        List<string> got = [];
-        while (got.Count < jobs)
-        {
-            var some = await worker.FetchAsync();
-            Assert.NotEmpty(some);
-            got.AddRange(some.Split(' '));
-        }
-
-        return string.Join(' ', got);
     }
 
     private sealed class UnfinalisedBroker : ShareBroker

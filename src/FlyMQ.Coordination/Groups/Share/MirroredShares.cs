@@ -127,11 +127,15 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
         }
 
         changes.AddRange(stale.Values.Select(page => page with { Value = null }));
-        var letters = VersionPrefixed.Decode<ShareHeadValue>(range.Head.AsMemory()).UsedLetters;
-        var next = Math.Min(share.NextOffset, Math.Max(known, range.Until));
+        var theirs = VersionPrefixed.Decode<ShareHeadValue>(range.Head.AsMemory());
+        var (letters, next) = (theirs.UsedLetters, Math.Min(share.NextOffset, Math.Max(known, range.Until)));
+
+        // Which gaps were jobs is known only from the source's position on.
+        var counted = next == share.NextOffset && theirs.CompactedBelow >= 0 ? theirs : null;
         if (
             changes.Count == 0
             && next == head?.NextOffset
+            && (counted is null || counted.CompactedBelow == head.CompactedBelow)
             && letters.Select(FieldsOf).SequenceEqual(head.UsedLetters.Select(FieldsOf))
         )
         {
@@ -145,7 +149,7 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
         }
 
         _records.AddRange(changes);
-        AddHead(partition, head, stateEpoch, next, share.ReadAtMs, letters);
+        AddHead(partition, head, stateEpoch, next, share.ReadAtMs, letters, counted);
         return true;
     }
 
@@ -156,23 +160,22 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
         long stateEpoch,
         long nextOffset,
         long readAtMs,
-        List<ShareHeadValue.LetterRange> letters
-    ) =>
-        _records.Add(
-            new ShareHeadRecord(
-                group.Id,
-                partition,
-                new ShareHeadValue
-                {
-                    StateEpoch = stateEpoch,
-                    LeaderEpoch = before?.LeaderEpoch ?? 0,
-                    LoadEpoch = unchecked((before?.LoadEpoch ?? 0) + 1),
-                    NextOffset = nextOffset,
-                    UsedLetters = letters,
-                    MirroredAtMs = readAtMs,
-                }
-            )
-        );
+        List<ShareHeadValue.LetterRange> letters,
+        ShareHeadValue? counted = null
+    )
+    {
+        var head = new ShareHeadValue
+        {
+            StateEpoch = stateEpoch,
+            LeaderEpoch = before?.LeaderEpoch ?? 0,
+            LoadEpoch = unchecked((before?.LoadEpoch ?? 0) + 1),
+            NextOffset = nextOffset,
+            UsedLetters = letters,
+            MirroredAtMs = readAtMs,
+        };
+        head.TakeCompactedPart(counted ?? head);
+        _records.Add(new ShareHeadRecord(group.Id, partition, head));
+    }
 
     private bool TryAppend(Effects effects)
     {

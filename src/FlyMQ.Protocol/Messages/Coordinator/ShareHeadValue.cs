@@ -48,11 +48,11 @@ public sealed partial class ShareHeadValue
     [Tag(5)]
     public long CompactedFrom { get; set; }
 
-    /// <summary>The offsets of the log that had no job when the group began.</summary>
+    /// <summary>The leader's count of the records that compaction had removed when the group began.</summary>
     [Tag(6)]
-    public long MissingAtFirst { get; set; }
+    public long RemovedAtFirst { get; set; }
 
-    /// <summary>The jobs that the part had then, less those that the group has read.</summary>
+    /// <summary>The most jobs that the part had then, less those that the group has read.</summary>
     [Tag(7)]
     public long CompactedJobsLeft { get; set; }
 
@@ -63,6 +63,18 @@ public sealed partial class ShareHeadValue
     /// <summary>When a mirror has read this position at its source, in ms since 1970. 0 once it has been changed here.</summary>
     [Tag(9)]
     public long MirroredAtMs { get; set; }
+
+    /// <summary>Only a count with the same era can be compared with <see cref="RemovedAtFirst"/>. −1 if none can.</summary>
+    [Tag(10)]
+    public long RemovalEra { get; set; } = -1;
+
+    /// <summary>Takes over what another cluster's head knows of the jobs in the compacted part.</summary>
+    internal void TakeCompactedPart(ShareHeadValue other) =>
+        (CompactedBelow, CompactedFrom, CompactedJobsLeft) = (
+            other.CompactedBelow,
+            other.CompactedFrom,
+            other.CompactedJobsLeft
+        );
 
     /// <summary>Offsets in a partition of a dead-letter topic.</summary>
     public sealed partial class LetterRange

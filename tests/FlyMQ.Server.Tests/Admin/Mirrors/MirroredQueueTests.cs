@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Client.Admin;
+using FlyMQ.Hosting.Composition;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;
@@ -88,6 +89,37 @@ public sealed class MirroredQueueTests
         await both.Copy.Api.AskAsync<DeadJobsResult>("POST groups/jobs/dead/redrive", new ChooseDeadJobs());
         Assert.Equal([1], await AcceptAsync(here, 1));
         Assert.Equal(1, (await both.Copy.Api.GetAsync<QueueInfo>("groups/jobs/queue")).Records.Delayed);
+    }
+
+    [Fact]
+    public async Task A_job_that_the_source_compacts_before_its_group_has_read_it_is_dead_here()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var source = both.Source;
+        await source.StopAsync();
+        await source.StartAsync(("storage.cleaner_backoff_ms", "20"));
+        await source.CreateAsync("jobs", 1, ("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0"));
+        var log = ((BrokerHost)source.Broker).Kafka.Partitions.Find("jobs", 0)!.Log;
+        await using (var there = QueueAt(source))
+        {
+            await there.ProduceAsync(0, ("done", 0));
+            await AcceptAsync(there, 1);
+            await there.LeaveAsync();
+            await there.ProduceAsync(0, ("twice", 0));
+            await there.ProduceAsync(0, ("twice", 0));
+            log.EndSegment();
+            await there.ProduceAsync(0, ("last", 0));
+        }
+
+        await Until.TrueAsync(() => Task.FromResult(log.CleanedRecords == 1), "the compaction");
+        await both.MirrorAsync();
+        await both.CopiedAsync(4);
+        await DeadAsync(both.Copy);
+        Assert.Empty(await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0)));
+
+        await using var here = QueueAt(both.Copy);
+        Assert.Equal([2, 3], await AcceptAsync(here, 2));
+        Assert.Equal(["0@1 compacted gone"], await DeadJobRouteTests.ListAsync(both.Copy.Api, "jobs"));
     }
 
     [Fact]
