@@ -380,7 +380,7 @@ tests:
               description: "They stay listed until somebody decides. Runbook: flymq-cli queues describe shows their reasons; mend the cause, then redrive or discard them."
               runbook_url: "/user/runbooks.md#flymqdeadjobs"
 
-  # FlyMQJobsNearRetention: a job has waited six days of seven. Another topic keeps an hour, and its jobs are young. A third has old timestamps.
+  # FlyMQJobsNearRetention: a job has waited six days of seven. Another topic keeps an hour, and its jobs are young. A third has old timestamps, and a fourth has ten days of thirty left.
   - interval: 1m
     input_series:
       - series: 'flymq_share_retention_headroom_seconds{job="flymq", instance="a:9094", group="mails", topic="mails"}'
@@ -395,6 +395,10 @@ tests:
         values: '0x10'
       - series: 'flymq_share_oldest_job_age_seconds{job="flymq", instance="a:9094", group="imports", topic="imports"}'
         values: '5x10'
+      - series: 'flymq_share_retention_headroom_seconds{job="flymq", instance="a:9094", group="reports", topic="reports"}'
+        values: '864000x10'
+      - series: 'flymq_share_oldest_job_age_seconds{job="flymq", instance="a:9094", group="reports", topic="reports"}'
+        values: '1728000x10'
     alert_rule_test:
       - eval_time: 4m
         alertname: FlyMQJobsNearRetention

@@ -185,17 +185,18 @@ public sealed class QueuesCommandTests(SharedBroker broker)
     /// <summary>Waits until so many rows of dead jobs are listed.</summary>
     private async Task<string[]> DeadAsync(string queue, int count)
     {
-        using var patience = new CancellationTokenSource(SharedBroker.Patience);
-        while (true)
+        // More attempts would run into the admin API's limit of requests, which would hide the list.
+        for (var attempt = 0; ; attempt++)
         {
             var rows = (await broker.RunAsync($"queues describe {queue}")).Rows;
             var dead = Array.FindAll(rows, row => row.StartsWith($"{queue}:", StringComparison.Ordinal));
-            if (dead.Length == count)
+            if (dead.Length == count || attempt == 300)
             {
+                Assert.Equal(count, dead.Length);
                 return dead;
             }
 
-            await Task.Delay(10, patience.Token);
+            await Task.Delay(50);
         }
     }
 

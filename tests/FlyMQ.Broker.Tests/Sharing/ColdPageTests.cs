@@ -165,6 +165,24 @@ public sealed class ColdPageTests
     }
 
     [Fact]
+    public void A_job_in_a_batch_that_cannot_be_opened_is_dead_and_runs_after_a_redrive_also_with_order()
+    {
+        _window.Follow(new ShareRules { OrdersByKey = true }, _now);
+        void Inspect() =>
+            _window.Inspect(0, 1, [new(0, 0)], [new RecordFacts(0, -1, RecordFacts.Unopened, null)], _now);
+        Inspect();
+        Store();
+        Assert.Equal(["0 UnreadableBatch"], Dead());
+
+        _window.ChangeDead(new(Discards: false));
+        Assert.Empty(Take(Accept));
+        Inspect();
+
+        Assert.Equal([0], Take(Accept));
+        Assert.Empty(_window.ColdPages);
+    }
+
+    [Fact]
     public void Dying_jobs_hold_up_no_job_whose_back_off_is_over()
     {
         var rules = new ShareRules { DeadLetterTopic = "dlq.missing", BackoffMs = 10_000 };

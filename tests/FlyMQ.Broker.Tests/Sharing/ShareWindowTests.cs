@@ -107,16 +107,22 @@ public sealed class ShareWindowTests
     [Fact]
     public void No_number_of_redrives_makes_a_used_letter_count_again()
     {
-        static LetterList LetterAt(long offset) => new(Partition, offset, offset + 1, [(offset, 5)]);
-        for (var i = 0; i <= WindowRedrives.MaxRanges; i++)
+        static LetterList LetterAt(long offset) => new(Partition, 2 * offset, (2 * offset) + 1, [(2 * offset, offset)]);
+        Acquire(0, WindowRedrives.MaxRanges);
+        Acknowledge(Reject, 0, WindowRedrives.MaxRanges);
+        Store();
+        for (var offset = 0; offset <= WindowRedrives.MaxRanges; offset++)
         {
-            _window.Redrive(LetterAt(2 * i));
+            Assert.Equal([Redriven], _window.Redrive(LetterAt(offset)));
+            Store();
+            Acquire(offset, offset);
+            Acknowledge(Accept, offset, offset);
             Store();
         }
 
         _window = Load();
 
-        Assert.Equal([Earlier, Earlier], [.. _window.Redrive(LetterAt(2)), .. _window.Redrive(LetterAt(0))]);
+        Assert.Equal([Earlier, Earlier], [.. _window.Redrive(LetterAt(1)), .. _window.Redrive(LetterAt(0))]);
     }
 
     private T Decide<T>(Func<ShareGroups, Effects, T> decide) => _coordinator.Answer(decide);

@@ -47,6 +47,14 @@ public sealed class ConsoleQueue
 
         await RawRequests.CreateAsync(connection, "dlq.mails", 1, ("errors.deadletterqueue.group.enable", "true"));
         await Expect(tab.Figure("Dead")).ToHaveTextAsync("1");
+
+        // The count has neither the letters of other groups, nor those of jobs that are not dead any more.
+        await kafka.ProduceAsync("dlq.mails", "another group's letter");
+        await tab.GoToAsync("groups/mailers");
+        await Expect(tab.Figure("Dead")).ToHaveTextAsync("1");
+        await tab.Button("Retry the job at offset 1 of mails-0").ClickAsync();
+        await Expect(tab.Figure("Dead")).ToHaveTextAsync("0");
+
         await tab.Main.GetByLabel("State of the records").SelectOptionAsync("backoff");
         await Expect(tab.Rows("In flight")).ToHaveCountAsync(0);
         await tab.Rows("In back-off").Locator("a").ClickAsync();
@@ -71,12 +79,16 @@ public sealed class ConsoleQueue
                 Topics = { "mails" },
             }
         );
-        await using var jobs = worker.ReadAllAsync().GetAsyncEnumerator();
+        using var patience = new CancellationTokenSource();
+        await using var jobs = worker.ReadAllAsync(patience.Token).GetAsyncEnumerator();
         async Task AnswerAsync(Func<QueueJob, Task<bool>> answer, params string[] values)
         {
             foreach (var value in values)
             {
-                Assert.True(await jobs.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
+                patience.CancelAfter(TimeSpan.FromMinutes(1));
+                var failure = await Record.ExceptionAsync(async () => await jobs.MoveNextAsync());
+                patience.CancelAfter(Timeout.InfiniteTimeSpan);
+                Assert.True(failure is null, $"The job {value} has not come: {failure}");
                 Assert.Equal(value, jobs.Current.ValueText);
                 Assert.True(await answer(jobs.Current));
             }
