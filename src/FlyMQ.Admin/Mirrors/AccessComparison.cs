@@ -75,7 +75,7 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
             );
         }
 
-        // An id that one of the source's rules allows already is that of an application which has moved, now or earlier.
+        // An id that one of the source's rules allows here, or has allowed, is that of an application which has moved.
         string[] ids =
         [
             .. lists
@@ -83,8 +83,11 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
                 .Order(StringComparer.Ordinal),
         ];
         var ofSource = source
-            .Where(rule => rule.ResourceType == AclResourceType.TransactionalId && rule.LetsWork())
-            .Where(rule => image.Acls.Contains(rule) && !rule.IsWildcard())
+            .Where(image.Acls.Contains)
+            .Union(Handover.ReturningRules(mirror.Access))
+            .Where(rule =>
+                rule.ResourceType == AclResourceType.TransactionalId && rule.LetsWork() && !rule.IsWildcard()
+            )
             .SelectMany(rule => rule.Among(ids));
         var names = new LocalNames(image, mirror, [], reports.SelectMany(r => r.Groups!), ids.Except(ofSource));
         var scope = new RuleScope(image, mirror, names);

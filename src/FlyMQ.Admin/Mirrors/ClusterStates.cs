@@ -45,7 +45,7 @@ internal static class ClusterStates
             mirror =>
                 mirror.GroupPattern is null
                     ? "The keys of all groups, and the jobs of share groups. They follow with --groups."
-                    : "At a Kafka or a FlyMQ 0.2.0, which jobs after a share group's first unfinished one are done or dead. They run again."
+                    : "Only if the source is a Kafka or a FlyMQ 0.2.0: which jobs after a share group's first unfinished one are done or dead. They then run again."
         ),
         new("schemas", ["Image.Schemas"], mirror =>
             mirror.CopiesSchemas

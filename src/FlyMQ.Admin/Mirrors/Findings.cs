@@ -12,6 +12,9 @@ internal sealed class Findings
     /// <summary>This cluster cannot take a change now.</summary>
     public const string Busy = "cluster_busy";
 
+    /// <summary>A group cannot take its positions while it has members here.</summary>
+    public const string MembersInTheWay = "group_lacks_offsets";
+
     public const string MissingRight = "missing_right";
     public const string TopicExists = "topic_exists";
 
@@ -27,7 +30,7 @@ internal sealed class Findings
     public IReadOnlyList<MirrorFinding> Notes => _notes;
 
     /// <summary>Whether a problem may go without an operator.</summary>
-    public static bool MayPass(MirrorFinding problem) => problem.Reason is Unreachable or Busy;
+    public static bool MayPass(MirrorFinding problem) => problem.Reason is Unreachable or Busy or MembersInTheWay;
 
     /// <summary>Whether an exception is the source's fault or the network's.</summary>
     public static bool IsOfSource(Exception error) => error is IOException or RefusedException;

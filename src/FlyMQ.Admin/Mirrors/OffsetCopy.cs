@@ -153,7 +153,15 @@ internal sealed class OffsetCopy(
 
     private void Judge(string group, bool isShareGroup, ErrorCode error, List<OffsetAhead> ahead)
     {
-        if (error == ErrorCode.NonEmptyGroup)
+        if (error == ErrorCode.NonEmptyGroup && ahead is [var missed, ..])
+        {
+            findings.Problem(
+                Findings.MembersInTheWay,
+                $"The group {group} has members here, so it lacks the source's position in partition {missed.Partition} of {missed.Topic}. "
+                    + "Stop them. One that has died leaves after its session's timeout."
+            );
+        }
+        else if (error == ErrorCode.NonEmptyGroup)
         {
             findings.Note("group_has_members", $"The group {group} has members here, so its offsets do not follow.");
         }

@@ -227,7 +227,8 @@ internal static class PromotionRules
             var age = copied.Check?.AgeMs is { } ms ? $"{(ms + 999) / 1000} s ago" : "at an unknown time";
             warnings.Note(
                 "offsets_may_be_old",
-                $"The groups' offsets were last copied {age}. Consumers repeat what they have read since."
+                $"The groups' offsets were last copied {age}. Consumers repeat what they have read since, "
+                    + "and write its output again, also those that commit their offsets in transactions."
             );
         }
     }

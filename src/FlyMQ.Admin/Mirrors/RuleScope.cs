@@ -119,7 +119,7 @@ internal sealed class RuleScope
         {
             findings.Note(
                 "acls_narrowed",
-                $"Rules that cover what is not the mirror's hold only for its topics and groups, by name ({narrowed.Count}). "
+                $"Rules that cover what is not the mirror's hold only for its topics and groups, by name, and for no transactional id ({narrowed.Count}). "
                     + $"That for {About(first)} covers {_names.Own(first).First()}. Create those that you need."
             );
         }

@@ -115,7 +115,9 @@ internal static class WithdrawalRules
             warnings.Note(Unproven, summary, topic.Name);
         }
 
-        var withdrawn = savepoint is null ? 0 : tails.Count(tail => tail.LastCommit.IsAfter(LineFor(tail)));
+        var withdrawn = savepoint is null
+            ? 0
+            : tails.Where(tail => tail.LastCommit.IsAfter(LineFor(tail))).DistinctBy(tail => tail.ProducerId).Count();
         if (withdrawn > 0)
         {
             var summary =

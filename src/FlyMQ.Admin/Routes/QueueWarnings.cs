@@ -41,9 +41,10 @@ internal static class QueueWarnings
         const string enable = $"{ShareConfigs.TakesDeadLetters}=true";
         var (next, commands) = kind switch
         {
-            LetterObstacle.Name or LetterObstacle.Mirrored => (
-                $"Give the group another {ShareConfigs.DeadLetterTopic}.",
-                Array.Empty<string>()
+            LetterObstacle.Name => ($"Give the group another {ShareConfigs.DeadLetterTopic}.", Array.Empty<string>()),
+            LetterObstacle.Mirrored => (
+                "Promote it together with the group's topics. Until they are promoted, nothing has to be done.",
+                []
             ),
             LetterObstacle.Missing => ("Create the topic.", Topics("create", enable)),
             LetterObstacle.NotEnabled => ("Set that key of the topic.", Topics("alter", enable)),

@@ -21,7 +21,7 @@ internal sealed record MirroredOffset(
 /// <param name="IsMirrored">False if a client of this cluster has committed it.</param>
 internal sealed record OffsetAhead(string Topic, int Partition, long Offset, bool IsMirrored);
 
-/// <param name="Error">NON_EMPTY_GROUP for a group that has members here.</param>
+/// <param name="Error">NON_EMPTY_GROUP for a group that has members here. Its list then has what it would have taken.</param>
 internal sealed record MirroredCommit(string Group, ErrorCode Error, IReadOnlyList<OffsetAhead> Ahead);
 
 /// <summary>Decides which of a source's offsets a group takes. It runs in the group's shard, so no member joins meanwhile.</summary>
@@ -76,7 +76,15 @@ internal static class MirroredOffsets
 
         if (shard.HasMembers(group))
         {
-            return new MirroredCommit(group, ErrorCode.NonEmptyGroup, []);
+            var missed = taken.Where(o =>
+                here.GetValueOrDefault((o.Topic, o.Partition)) is var old
+                && (old?.Offset, old?.TopicId) != (o.Offset, o.TopicId)
+            );
+            return new MirroredCommit(
+                group,
+                ErrorCode.NonEmptyGroup,
+                [.. missed.Select(o => new OffsetAhead(o.Topic, o.Partition, o.Offset, IsMirrored: false))]
+            );
         }
 
         var problems = new ErrorCode[taken.Count];

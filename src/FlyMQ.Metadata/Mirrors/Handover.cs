@@ -62,9 +62,13 @@ internal sealed record Handover(string SourceClusterId, ImmutableArray<long> Dig
             let taken = quota.Value.RemoveRange(changed.Select(value => value.Key))
             where !taken.IsEmpty
             select KeyValuePair.Create(quota.Key, taken);
-        var access = mirror.Access with { Quotas = mirror.Access.Quotas.SetItems(quotas) };
+        var access = mirror.Access with { Quotas = mirror.Access.Quotas.SetItems(quotas), HandedOver = told };
         edit.Put(mirror with { Access = access.Under(mirror.Settings) });
     }
+
+    /// <summary>The rules of a mirror's source that it has taken over from this cluster.</summary>
+    public static IEnumerable<AclRule> ReturningRules(MirroredAccess access) =>
+        access.HandedOver.IsEmpty ? [] : access.Rules.IntersectBy(access.HandedOver, DigestOf);
 
     public static void Write(MetadataWriter writer, Handover handover)
     {

@@ -23,10 +23,14 @@ internal sealed record MirroredAccess
     public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas { get; init; } =
         ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>>.Empty;
 
-    public bool IsEmpty => Rules.IsEmpty && Users.IsEmpty && Quotas.IsEmpty;
+    /// <summary>What the source has taken over from this cluster. See <see cref="Handover.Digests"/>.</summary>
+    public ImmutableArray<long> HandedOver { get; init; } = [];
+
+    public bool IsEmpty => Rules.IsEmpty && Users.IsEmpty && Quotas.IsEmpty && HandedOver.IsEmpty;
 
     public long Bytes =>
         Rules.Sum(rule => rule.Bytes)
+        + ((long)HandedOver.Length * sizeof(long))
         + Users.Sum(name => BytesOfUser + (sizeof(char) * (long)name.Length))
         + Quotas.Sum(quota => ImageLimits.SizeOf(quota.Key, quota.Value));
 
@@ -43,6 +47,10 @@ internal sealed record MirroredAccess
                 w.Double(value.Value);
             });
         });
+        if (!access.HandedOver.IsEmpty)
+        {
+            Handover.WriteDigests(writer, access.HandedOver);
+        }
     }
 
     public static MirroredAccess Read(ref MetadataReader reader) =>
@@ -56,6 +64,7 @@ internal sealed record MirroredAccess
                         KeyValuePair.Create(Structures.ReadQuotaEntity(ref r), ImageCodec.ReadQuotas(ref r))
                 )
             ),
+            HandedOver = Handover.ReadDigests(ref reader),
         };
 
     public ImmutableSortedDictionary<string, double> QuotasOf(QuotaEntity entity) =>

@@ -76,6 +76,15 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
         return new MirroredCommit(group.Id, TryAppend(effects) ? error : ErrorCode.CoordinatorNotAvailable, own);
     }
 
+    /// <summary>The positions that a group would take if it had no members.</summary>
+    public static List<OffsetAhead> Missed(ShareGroup here, IEnumerable<MirroredShare> shares) =>
+        [
+            .. from share in shares
+            let head = here.Positions.Partitions.GetValueOrDefault(new(share.TopicId, share.Partition))?.Head
+            where head is not { NextOffset: >= 0 } || (head.MirroredAtMs != 0 && head.NextOffset != share.NextOffset)
+            select new OffsetAhead(share.Topic, share.Partition, share.NextOffset, IsMirrored: false),
+        ];
+
     private static byte[] BytesOf(SharePageValue page) => VersionPrefixed.Encode(page, version: 0);
 
     private static (Guid, int, long, long) FieldsOf(ShareHeadValue.LetterRange range) =>

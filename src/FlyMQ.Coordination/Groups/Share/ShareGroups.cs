@@ -159,7 +159,7 @@ internal sealed class ShareGroups(
         var group = Find(groupId) ?? newGroup(groupId, context);
         return group.IsEmpty
             ? new MirroredShares(group, Charges.Account, Positions.NewStateEpoch).Take(shares, effects, context)
-            : new MirroredCommit(groupId, ErrorCode.NonEmptyGroup, []);
+            : new MirroredCommit(groupId, ErrorCode.NonEmptyGroup, MirroredShares.Missed(group, shares));
     }
 
     /// <summary>Forgets the positions that a group without members has in some topics.</summary>

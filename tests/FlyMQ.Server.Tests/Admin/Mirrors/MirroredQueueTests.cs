@@ -54,6 +54,76 @@ public sealed class MirroredQueueTests
         Assert.DoesNotContain("follows", await copy.Api.ChangeAsync("DELETE groups/billing"));
     }
 
+    [Theory]
+    [InlineData("jobs")]
+    [InlineData("billing")]
+    public async Task A_promotion_waits_while_members_here_keep_a_group_from_its_positions(string group)
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var copy = both.Copy;
+        await both.Source.CreateAsync("jobs", 1);
+        await using (var there = QueueAt(both.Source))
+        {
+            await there.ProduceAsync(0, ("dead", 0), ("open", 0));
+            await (await there.TakeAsync()).RejectAsync();
+        }
+
+        await both.Source.Kafka.CommitAsync("billing", "jobs", 1);
+        await using var wire = await Wire.ConnectAsync(
+            new IPEndPoint(IPAddress.Loopback, copy.Broker.Listeners[0].Advertised.Port)
+        );
+        await Until.TrueAsync(async () => await BeatAsync(epoch: 0) == ErrorCode.None, "the member");
+        await both.MirrorAsync();
+        await both.CopiedAsync(2);
+        var promotion = new PromoteMirror(QuietSeconds: 0);
+
+        await Until.TrueAsync(
+            async () =>
+            {
+                var answer = await copy.Api.AskAsync<MirrorPromotion>("POST mirrors/old/promotion", promotion);
+                Assert.False(answer.Done);
+                return answer.WaitingFor.Any(finding => finding.Summary.StartsWith($"The group {group} has members"));
+            },
+            "the reason"
+        );
+
+        await BeatAsync(epoch: -1);
+        await both.PromoteAsync(promotion);
+        Assert.Equal([1], await copy.Kafka.CommittedAsync("billing"));
+        await DeadAsync(copy, 0);
+
+        async Task<ErrorCode> BeatAsync(int epoch)
+        {
+            const string Member = "bWVtYmVyLW9mLWEtdGVzdA";
+            await wire.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = [group] });
+            return group == "jobs"
+                ? (
+                    await wire.AskAsync(
+                        new ShareGroupHeartbeatRequest
+                        {
+                            GroupId = group,
+                            MemberId = Member,
+                            MemberEpoch = epoch,
+                            SubscribedTopicNames = ["other"],
+                        }
+                    )
+                ).ErrorCode
+                : (
+                    await wire.AskAsync(
+                        new ConsumerGroupHeartbeatRequest
+                        {
+                            GroupId = group,
+                            MemberId = Member,
+                            MemberEpoch = epoch,
+                            RebalanceTimeoutMs = 1000,
+                            SubscribedTopicNames = ["other"],
+                            TopicPartitions = [],
+                        }
+                    )
+                ).ErrorCode;
+        }
+    }
+
     [Fact]
     public async Task After_a_forced_promotion_workers_get_the_unfinished_jobs_and_no_others()
     {

@@ -116,6 +116,26 @@ public sealed class MirroredRightsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Failing_back_gives_an_application_the_transactional_id_that_it_has_left_at_the_first_site()
+    {
+        await Source.AllowAsync(Write, Join, Transact);
+        using (var producer = Source.Kafka.Producer(new ProducerConfig { TransactionalId = "shop.till" }))
+        {
+            producer.InitTransactions(Kafka.Patience);
+        }
+
+        await Copy.MirrorAsync(Source);
+        await _both.PromoteAsync(new PromoteMirror(Force: true));
+        await Source.Api.AskAsync<AclChange>("DELETE acls?principal=User:anna");
+        await Source.Api.ChangeAsync("DELETE topics/shop.orders");
+
+        await Source.MirrorAsync(Copy);
+        await TwoBrokers.PromoteAsync(Source.Api, new PromoteMirror(QuietSeconds: 0));
+
+        Assert.Equal(Work, await Source.AllowedAsync(Work));
+    }
+
+    [Fact]
     public async Task Only_who_may_alter_the_source_gets_its_verifiers()
     {
         await Source.AllowAsync(

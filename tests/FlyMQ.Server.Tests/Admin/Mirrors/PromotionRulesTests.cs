@@ -102,7 +102,8 @@ public sealed class PromotionRulesTests
         Assert.Equal(
             [
                 "orders lacks 7 records that the source is known to have, and may lack all that it took in the last 42 s.",
-                "The groups' offsets were last copied 3 s ago. Consumers repeat what they have read since.",
+                "The groups' offsets were last copied 3 s ago. Consumers repeat what they have read since, "
+                    + "and write its output again, also those that commit their offsets in transactions.",
                 "Partition 1 of orders has an open transaction, which is aborted.",
             ],
             warnings.Notes.Select(warning => warning.Summary)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Client.Admin;
@@ -82,6 +83,11 @@ public sealed class WholeTransactionsOfMirrorTests
         }
         else if (kind == "new partition")
         {
+            // So many topics make the mirror pause for ten seconds after it has found them.
+            await source.Kafka.Admin.CreateTopicsAsync(
+                Enumerable.Range(0, 350).Select(i => new TopicSpecification { Name = $"t{i}", NumPartitions = 1 })
+            );
+            await both.UntilAsync(status => status.Topics.Count == 353);
             await source.Kafka.Admin.CreatePartitionsAsync([new() { Topic = topic, IncreaseTo = 2 }]);
         }
 
