@@ -24,6 +24,7 @@ internal static class ShareLogs
         return new ShareLog(startOffset, endOffset.Value, compactedBelow.Value)
         {
             NonJobsBetween = (from, until) => partition.SkippedByTransactions(new Offset(from), new Offset(until)),
+            LocalStart = LocalStartOf(partition).Value,
             Removed = () => RemovalsOf(partition),
             JobsBetween = (from, until) => JobsBetween(partition, new Offset(from), new Offset(until), readsCommitted),
         };

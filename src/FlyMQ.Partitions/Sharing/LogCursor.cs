@@ -42,6 +42,14 @@ internal sealed class LogCursor
             _removedAtFirst = log.Removed?.Invoke() ?? Unknown;
             _compactedJobsLeft = jobsBetween(NextOffset, _compactedBelow);
         }
+        else if (IsInCompactedPart && NextOffset >= log.LocalStart && log.Removed?.Invoke()?.Era != head.RemovalEra)
+        {
+            // This replica may have cleaned less. Each further record that it delivers would hide a job that is removed.
+            _compactedJobsLeft = Math.Max(
+                _compactedJobsLeft,
+                log.JobsBetween?.Invoke(NextOffset, _compactedBelow) ?? 0
+            );
+        }
     }
 
     /// <summary>The first offset that has not been read.</summary>

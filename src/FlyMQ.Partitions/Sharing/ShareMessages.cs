@@ -26,6 +26,9 @@ internal readonly record struct ShareLog(long StartOffset, long EndOffset, long 
 
     /// <summary>Counts the jobs from one offset up to another, and never too few. May read files.</summary>
     public Func<long, long, long>? JobsBetween { get; init; }
+
+    /// <summary>From here on the records come from this replica's disk. Those of the bucket are the same for all replicas.</summary>
+    public long LocalStart { get; init; }
 }
 
 /// <summary>A reading of a counter. Between two of one era, the log has lost no more records than their difference.</summary>

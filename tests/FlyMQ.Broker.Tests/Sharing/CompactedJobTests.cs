@@ -230,6 +230,31 @@ public sealed class CompactedJobTests
         Assert.Equal([0, 2, 3, 3, 3, 3], readings.Select(DeadWith));
     }
 
+    [Theory]
+    [InlineData(0, 5)]
+    [InlineData(1, 3)]
+    public void A_leader_that_has_cleaned_less_counts_its_own_records(long localStart, long dead)
+    {
+        // The group has begun with four jobs. This leader has six records there, and then removes five.
+        var head = new ShareHeadValue
+        {
+            CompactedBelow = 10,
+            CompactedJobsLeft = 4,
+            RemovalEra = 1,
+        };
+        var log = new ShareLog(0, 10)
+        {
+            Removed = () => new(2, 0),
+            JobsBetween = (_, _) => 6,
+            LocalStart = localStart,
+        };
+        var window = new ShareWindow(new(head, []), log, new(), new());
+
+        window.Inspect(0, 10, [new(9, 9)], [new RecordFacts(9, 0, 0, null)], default);
+
+        Assert.Equal(dead, window.Gone.Sum(range => range.Count));
+    }
+
     [Fact]
     public async Task A_group_that_begins_during_the_first_copy_counts_the_jobs_that_compaction_takes_after_they_came()
     {
