@@ -153,6 +153,8 @@ public sealed class ConsoleTruths
         await tab.GoToAsync("overview");
         var fine = tab.Page.Locator(".badge.good:visible");
         await Expect(tab.Page.Locator(".page-head .badge.good")).ToBeVisibleAsync();
+        // The charts come last. A page that has never loaded whole has no time to name.
+        await Expect(tab.Main.Locator("canvas")).ToHaveCountAsync(4);
         broker.Hang();
         try
         {
