@@ -267,7 +267,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var creation = new TopicCreation(_parts.Metadata, proposals, _parts.Topics, _parts.Loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
         return new(this, _parts, _listeners, _accessControl, _heavy, _groups, lags, new GroupReadings(_partitions, _readers.Owners, _arrivals, lags, _parts.Time))
         {
-            Local = _local, MirroredGroups = new MirroredGroups(_groups, creation, _parts.Metadata),
+            Local = _local, MirroredGroups = new MirroredGroups(_groups, creation, _parts.Metadata, _parts.Time),
         };
     }
 

@@ -37,4 +37,7 @@ public interface ITopicLookup
 
     /// <summary>The leader of each partition of a topic; −1 where there is none. Only share groups ask for it.</summary>
     internal int[] LeadersOf(string topic) => new int[PartitionsOf(topic)];
+
+    /// <summary>Whether a mirror writes the topic, or its promotion has yet to end.</summary>
+    internal bool IsMirrored(string topic) => false;
 }

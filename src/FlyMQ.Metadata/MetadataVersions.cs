@@ -41,7 +41,7 @@ public static class MetadataVersions
     /// <summary>The savepoints of mirrored topics, the markers that withdraw transactions, and the ends of promoted topics.</summary>
     internal const short MirrorSavepoints = DeadJobs;
 
-    /// <summary>Mirrors copy share groups, and the keys of all groups.</summary>
+    /// <summary>Mirrors copy share groups and the keys of all groups, and topics keep the ids that dead letters name.</summary>
     internal const short MirroredShares = DeadJobs;
 
     /// <summary>The users that follow a mirror's source, and what a mirror remembers of its rules and quotas.</summary>

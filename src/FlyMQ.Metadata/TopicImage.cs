@@ -13,11 +13,21 @@ public sealed record TopicImage(
     ImmutableArray<PartitionImage> Partitions,
     ImmutableSortedDictionary<string, string> Configs)
 {
+    /// <summary>Each failover adds one.</summary>
+    internal const int MaxOriginIds = 16;
+
     /// <summary>One for each partition if the topic is tiered, else none.</summary>
     internal ImmutableArray<TierPointer> Pointers { get; init; } = [];
 
     /// <summary>Null unless a mirror writes the topic.</summary>
     internal MirroredTopic? Mirror { get; init; }
+
+    /// <summary>The ids of the topics of other clusters that it is a copy of, oldest first. A promotion adds the source's.</summary>
+    internal ImmutableArray<Guid> FormerIds { get; init; } = [];
+
+    /// <summary>The last <see cref="MaxOriginIds"/> of <see cref="FormerIds"/> and the id at its mirror's source.</summary>
+    internal ImmutableArray<Guid> OriginIds =>
+        Mirror is { SourceTopicId: var id } && id != Guid.Empty ? [.. FormerIds.Append(id).TakeLast(MaxOriginIds)] : FormerIds;
 
     /// <summary>Some of its partitions still read objects of the topic that they were restored from.</summary>
     internal bool IsRestoring => Pointers.Any(static pointer => !pointer.Sources.IsEmpty);

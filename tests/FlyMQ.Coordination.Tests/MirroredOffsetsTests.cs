@@ -22,15 +22,12 @@ public sealed class MirroredOffsetsTests
     }
 
     [Fact]
-    public void An_offset_that_stands_still_is_written_once_an_hour()
+    public void An_offset_that_stands_still_is_written_once()
     {
         Copy(offset: 5);
-        Copy(offset: 5);
-        Assert.Single(_scene.Log);
-
         _scene.Pass(3_600_001);
         Copy(offset: 5);
-        Assert.Equal(_scene.Now, _scene.CommittedOffset("g", "orders", 0)!.CommitTimestamp);
+        Assert.Single(_scene.Log);
     }
 
     [Fact]

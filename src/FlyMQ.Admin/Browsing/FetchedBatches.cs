@@ -19,30 +19,18 @@ internal sealed record FetchedBatches(
     /// <param name="limit">Batches from this offset on are left out.</param>
     public static FetchedBatches Of(FetchResponse.PartitionData data, long limit = long.MaxValue)
     {
-        var aborted = new Queue<FetchResponse.AbortedTransaction>(
-            (data.AbortedTransactions ?? []).OrderBy(t => t.FirstOffset)
-        );
-        HashSet<long> aborting = [];
+        var aborted = new AbortedBatches(data);
         List<(ReadOnlyMemory<byte>, RecordBatchHeader)> visible = [];
         var (reached, abortedBytes) = ((long?)null, 0L);
         for (var reader = new RecordBatchReader(BytesOf(data)); !(reached >= limit) && reader.MoveNext(); )
         {
             var header = reader.Header;
             reached = header.NextOffset.Value;
-            while (aborted.TryPeek(out var next) && next.FirstOffset < reached)
-            {
-                aborting.Add(aborted.Dequeue().ProducerId);
-            }
-
-            if (header.IsControl)
-            {
-                aborting.Remove(header.ProducerId);
-            }
-            else if (header.IsTransactional && aborting.Contains(header.ProducerId))
+            if (aborted.IsAborted(reader.Current, header))
             {
                 abortedBytes += header.SizeInBytes;
             }
-            else
+            else if (!header.IsControl)
             {
                 visible.Add((reader.Current, header));
             }

@@ -20,6 +20,7 @@ internal static class ClusterStates
             "Image.TopicsById",
             "Image.TopicByFoldedName",
             "Topic.Id",
+            "Topic.FormerIds",
             "Topic.Name",
             "Topic.IsInternal"
         ),

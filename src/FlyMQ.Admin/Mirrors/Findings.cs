@@ -76,11 +76,19 @@ internal sealed class Findings
 
     private void Add(List<MirrorFinding> list, string reason, string summary, string? topic)
     {
+        var text = string.Concat(summary.Take(MaxLength).Select(c => char.IsControl(c) ? ' ' : c));
+        var finding = new MirrorFinding(reason, text, topic);
+
+        // A step that is repeated finds the same again.
+        if (list.Contains(finding))
+        {
+            return;
+        }
+
         var count = _counts[reason] = _counts.GetValueOrDefault(reason) + 1;
         if (count <= MaxOfReason)
         {
-            var text = string.Concat(summary.Take(MaxLength).Select(c => char.IsControl(c) ? ' ' : c));
-            list.Add(new MirrorFinding(reason, text, topic));
+            list.Add(finding);
         }
         else if (count == MaxOfReason + 1)
         {

@@ -127,12 +127,18 @@ internal sealed class MirrorChanges(
     private Task CreateAsync(TopicChanges changes)
     {
         List<NewMirroredTopic> topics = [];
+        var keepsIds = MetadataVersions.Of(backend.Parts.Metadata.Image) >= MetadataVersions.MirroredShares;
         var added = 0;
         foreach (var (source, configs) in changes.New)
         {
             if (Place(source.Name, source.Partitions, backend.Parts.Topics.ReplicationFactor, added) is { } placed)
             {
-                topics.Add(new(new NewTopic(Guid.NewGuid(), source.Name, false, placed, configs), source.Id));
+                topics.Add(
+                    new(new NewTopic(Guid.NewGuid(), source.Name, false, placed, configs), source.Id)
+                    {
+                        FormerIds = keepsIds ? [.. source.OriginIds] : [],
+                    }
+                );
                 added += source.Partitions;
             }
         }

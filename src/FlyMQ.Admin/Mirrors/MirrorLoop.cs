@@ -30,6 +30,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     private readonly MirrorControlEvents _events = new(cluster.Backend.Parts.Loggers.CreateLogger("FlyMQ.Mirrors"));
     private SourceCluster? _source;
     private OffsetHold<List<SourceGroup>>? _hold;
+    private GoneGroups? _gone;
     private long _revision = -1;
     private Round _comparison = Round.Due,
         _offsets = Round.Due;
@@ -77,6 +78,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     {
         _source?.Dispose();
         (_source, _hold, _comparison, _offsets) = (null, null, Round.Due, Round.Due);
+        _gone = null;
         cluster.Backend.Broker.MirrorChecks.Set(id, null);
     }
 
@@ -196,6 +198,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
         _comparison = _hold.HasMetNewPartitions ? _comparison with { PauseMs = 0 } : _comparison;
         await copy.WriteAsync(released ?? groups, areHeld: released is null);
+        await (_gone ??= new(cluster, name, stopping)).DropAsync(groups, copy, findings);
         _groups = [.. groups.Select(group => group.Id)];
         _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
         var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);

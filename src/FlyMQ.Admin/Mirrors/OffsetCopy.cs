@@ -80,8 +80,20 @@ internal sealed class OffsetCopy(
         return changes;
     }
 
-    public async Task<List<SourceGroup>> ReadAsync() =>
-        _newest = await source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
+    public async Task<List<SourceGroup>> ReadAsync()
+    {
+        var stamp = cluster.Backend.MirroredGroups.Stamps.Next();
+        var groups = await source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
+        return _newest = groups.ConvertAll(group => group with { ReadAtMs = stamp });
+    }
+
+    /// <summary>Deletes those of some groups that are nothing but copies.</summary>
+    public Task DropAsync(IEnumerable<string> groups) =>
+        SendAsync(groups.Select(id => new MirroredGroup(id, [], GoneFrom: mirror.Name)));
+
+    // The offsets of a later topic of the same name say nothing of the copy.
+    public bool IsCopied(string name) =>
+        _topics.GetValueOrDefault(name)?.Mirror is { } mark && source.Lists(name, mark.SourceTopicId);
 
     /// <summary>Commits what <see cref="ReadAsync"/> has given. What is not taken becomes a finding.</summary>
     /// <param name="areHeld">
@@ -91,6 +103,11 @@ internal sealed class OffsetCopy(
     public async Task WriteAsync(List<SourceGroup> groups, bool areHeld = false)
     {
         var newest = _newest;
+        var isNewest = ReferenceEquals(groups, newest);
+
+        // An earlier reading must not bring back a group whose name one of the other kind has taken.
+        var otherKinds = newest.Select(group => (group.Id, !group.IsShareGroup)).ToHashSet();
+        groups = groups.FindAll(group => !otherKinds.Contains((group.Id, group.IsShareGroup)));
         var commits = await CommitAsync(groups, replaced: [], areHeld);
         var rewound = commits
             .SelectMany(
@@ -120,7 +137,7 @@ internal sealed class OffsetCopy(
         }
 
         var shares = await FollowAsync(groups, areHeld);
-        shares.AddRange(ReferenceEquals(groups, newest) ? [] : await FollowAsync(newest, areHeld: true));
+        shares.AddRange(isNewest ? [] : await FollowAsync(newest, areHeld: true));
         foreach (
             var (isShareGroup, ofGroup) in commits
                 .GroupBy(c => c.Group)
@@ -171,7 +188,9 @@ internal sealed class OffsetCopy(
             {
                 ErrorCode.None => "They move back at the source.",
                 ErrorCode.FencedStateEpoch => "Another copy has overtaken this one.",
-                ErrorCode.GroupIdNotFound => $"A {(isShareGroup ? "consumer" : "share")} group has its name.",
+                ErrorCode.GroupIdNotFound =>
+                    $"A {(isShareGroup ? "consumer" : "share")} group has its name, and is no mere copy. "
+                        + "Delete it here, or take it out of the mirror's pattern of groups.",
                 _ => $"{error.KafkaName()}.",
             };
             findings.Problem(
@@ -200,10 +219,6 @@ internal sealed class OffsetCopy(
             );
         }
     }
-
-    // The offsets of a later topic of the same name say nothing of the copy.
-    private bool IsCopied(string name) =>
-        _topics.GetValueOrDefault(name)?.Mirror is { } mark && source.Lists(name, mark.SourceTopicId);
 
     private async Task<List<MirroredCommit>> CommitAsync(
         List<SourceGroup> groups,
@@ -253,7 +268,7 @@ internal sealed class OffsetCopy(
             return [];
         }
 
-        var (ends, copy) = (await PrepareAsync(groups), new ShareCopy(_topics));
+        var (ends, copy) = (await PrepareAsync(groups), new ShareCopy(Image, mirror, _topics));
         var all = groups
             .SelectMany(
                 group => group.Offsets.Where(IsSound),
@@ -282,6 +297,7 @@ internal sealed class OffsetCopy(
             );
         }
 
+        cluster.Backend.MirroredGroups.Stamps.Note(commits.Max(commit => commit.OvertakenBy) ?? 0);
         return commits;
     }
 

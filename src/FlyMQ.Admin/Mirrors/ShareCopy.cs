@@ -2,6 +2,7 @@ using FlyMQ.Admin.Nodes;
 using FlyMQ.Broker.Mirroring;
 using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
 
@@ -9,15 +10,17 @@ namespace FlyMQ.Admin.Mirrors;
 
 /// <summary>Turns a source's share groups into what their coordinators here take. Pure.</summary>
 /// <param name="topics">Those that are copied, by name.</param>
-internal sealed class ShareCopy(IReadOnlyDictionary<string, TopicImage> topics)
+internal sealed class ShareCopy(ClusterImage image, MirrorImage mirror, IReadOnlyDictionary<string, TopicImage> topics)
 {
     /// <summary>Smaller ranges share a decision.</summary>
     private const int SmallBytes = 2 << 10,
         RangesOfDecision = 200;
 
-    private readonly Dictionary<Guid, Guid> _idsHere = topics
-        .Values.DistinctBy(topic => topic.Mirror!.SourceTopicId)
-        .ToDictionary(topic => topic.Mirror!.SourceTopicId, topic => topic.Id);
+    // A topic of dead letters may be promoted before or after the topic of its jobs.
+    private ILookup<Guid, TopicImage> CopiesById =>
+        field ??= image
+            .Topics.Values.SelectMany(topic => topic.OriginIds, (topic, id) => (topic, id))
+            .ToLookup(each => each.id, each => each.topic);
 
     /// <summary>Packs ranges of different partitions into decisions of bounded size.</summary>
     public static IEnumerable<MirroredGroup> Decisions(string group, IEnumerable<MirroredShare> shares) =>
@@ -46,13 +49,15 @@ internal sealed class ShareCopy(IReadOnlyDictionary<string, TopicImage> topics)
             UsedLetters =
             [
                 .. from used in jobs.Head.UsedLetters
-                where _idsHere.ContainsKey(used.TopicId)
+                from topic in CopiesById[used.TopicId].Take(1)
+                let end = Math.Min(used.End, CopiedEndOf(topic, used.Partition))
+                where used.Start < end
                 select new ShareHeadValue.LetterRange
                 {
-                    TopicId = _idsHere[used.TopicId],
+                    TopicId = topic.Id,
                     Partition = used.Partition,
                     Start = used.Start,
-                    End = used.End,
+                    End = end,
                 },
             ],
         };
@@ -80,6 +85,12 @@ internal sealed class ShareCopy(IReadOnlyDictionary<string, TopicImage> topics)
             Jobs = VersionPrefixed.Encode(range, version: 0),
         };
     }
+
+    // From there on the letters of a promoted topic are others than the source's.
+    private long CopiedEndOf(TopicImage topic, int partition) =>
+        topic.Mirror is { IsPromoting: false }
+            ? long.MaxValue
+            : mirror.Promoted.GetValueOrDefault(topic.Name)?.Ends.ElementAtOrDefault(partition) ?? 0;
 
     private MirroredShare Of(SourceGroup group, SourceOffset start) =>
         new(

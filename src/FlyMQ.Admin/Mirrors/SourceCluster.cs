@@ -40,7 +40,7 @@ internal sealed class SourceCluster : IDisposable
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
         _given = BrokerAddress.ParseList(source.Bootstrap);
         _bootstrap = new ClusterClient(_given, _settings);
-        (ClusterId, Time) = (clusterId, parts.Time);
+        ClusterId = clusterId;
     }
 
     /// <summary>The most topics that are described. This cluster could not hold more.</summary>
@@ -56,9 +56,6 @@ internal sealed class SourceCluster : IDisposable
 
     public IReadOnlyCollection<int> Brokers => _brokers.Keys;
 
-    /// <summary>The time of this node.</summary>
-    public TimeProvider Time { get; }
-
     /// <summary>Reads the brokers and topics again. Call it before anything else.</summary>
     /// <param name="withRights">Also asks what the user may do with each topic.</param>
     public async Task RefreshAsync(CancellationToken cancellation, bool withRights = false)
@@ -68,6 +65,7 @@ internal sealed class SourceCluster : IDisposable
             Topics = null,
             AllowAutoTopicCreation = false,
             IncludeTopicAuthorizedOperations = withRights,
+            IncludeOriginIds = true,
         };
         var answer = await _bootstrap
             .MetadataAsync(request, elsewhere: ++_refreshes % RefreshesOfBroker == 0, cancellation)

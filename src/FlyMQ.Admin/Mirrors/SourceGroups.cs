@@ -19,7 +19,7 @@ internal sealed record SourceGroup(string Id, bool HasMembers, IReadOnlyList<Sou
 
     public bool IsShareGroup => Type == "share";
 
-    /// <summary>Before the source was asked, in ms since 1970.</summary>
+    /// <summary>The stamp of its reading, from <see cref="Broker.Mirroring.ReadingStamps"/>.</summary>
     public long ReadAtMs { get; init; }
 
     /// <summary>Those of a share group, if the source tells them.</summary>
@@ -58,7 +58,7 @@ internal static class SourceGroups
             return [];
         }
 
-        var (bytes, readAtMs) = (0L, source.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var bytes = 0L;
         var answering = -1;
         ConcurrentQueue<string> refused = [];
         var matches = TextPattern.ForTopics(pattern)!;
@@ -183,7 +183,6 @@ internal static class SourceGroups
             new(group.GroupId, copied.Count > 0 && group.GroupState is not ("Empty" or "Dead" or ""), copied)
             {
                 Type = group.GroupType.ToLowerInvariant(),
-                ReadAtMs = readAtMs,
                 ReadsOthers = allOffsets > copied.Count,
             };
 

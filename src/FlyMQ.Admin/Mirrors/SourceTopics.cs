@@ -23,7 +23,11 @@ internal sealed record SourceTopic(
     int Partitions,
     IReadOnlyList<SourceConfig> Configs,
     ErrorCode Error = ErrorCode.None
-);
+)
+{
+    /// <summary>Its <see cref="TopicImage.OriginIds"/>. Only a FlyMQ after 0.2.0 tells them.</summary>
+    public IReadOnlyList<Guid> OriginIds { get; init; } = [];
+}
 
 /// <summary>Reads the topics of a source, with requests that Kafka 2.8 knows.</summary>
 internal static class SourceTopics
@@ -256,5 +260,8 @@ internal static class SourceTopics
             topic.ErrorCode != ErrorCode.None ? topic.ErrorCode
                 : topic.Partitions.Count == 0 ? ErrorCode.LeaderNotAvailable
                 : result?.ErrorCode ?? ErrorCode.UnknownTopicOrPartition
-        );
+        )
+        {
+            OriginIds = [.. topic.OriginIds.TakeLast(TopicImage.MaxOriginIds)],
+        };
 }

@@ -199,10 +199,10 @@ internal static class Redrive
     )
     {
         var (topic, partition) = (await call.TopicAsync(letters.Key.Topic), letters.Key.Partition);
-        var topicId = KafkaUuid.ToText(topic.Id);
+        var ids = topic.OriginIds.Append(topic.Id).Select(KafkaUuid.ToText).ToHashSet();
 
         // The other letters are those of a deleted topic of the same name.
-        var areOwn = letters.ToLookup(letter => (letter.Source.TopicId ?? topicId) == topicId);
+        var areOwn = letters.ToLookup(letter => letter.Source.TopicId is not { } id || ids.Contains(id));
         List<RedriveOutcome> outcomes = [.. areOwn[false].Select(_ => RedriveOutcome.Deleted)];
         List<(long, long)> open = [.. areOwn[true].Select(letter => (letter.Offset, letter.Source.Offset))];
         List<long> listed = [.. areOwn[true].Where(letter => letter.Source.IsListed).Select(letter => letter.Offset)];

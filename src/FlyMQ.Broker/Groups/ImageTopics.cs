@@ -22,6 +22,8 @@ internal sealed class ImageTopics(IMetadataQuorum metadata) : ITopicLookup
             ? [.. known.Partitions.Select(partition => partition.Leader)]
             : [];
 
+    bool ITopicLookup.IsMirrored(string topic) => metadata.Image.TopicOrNull(topic)?.Mirror is not null;
+
     /// <summary>A hash of all topics and their sizes, so that a change of leaders or replicas causes no work for groups.</summary>
     public long VersionOf(ClusterImage image)
     {

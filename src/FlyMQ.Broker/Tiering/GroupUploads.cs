@@ -85,7 +85,12 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
                                 let progress = position.Value.ProgressAt(context.UnixMs)
                                 where progress is not null
                                 let start = progress.Value.StartOffset
-                                select new SavedOffset(position.Key, start, DeadPages.ToText(position.Value, start)),
+                                select new SavedOffset(
+                                    position.Key,
+                                    start,
+                                    DeadPages.ToText(position.Value, start),
+                                    position.Value.Head!.MirroredAtMs != 0
+                                ),
                             ]
                         )
                         : new SavedGroup(
@@ -98,7 +103,8 @@ internal sealed class GroupUploads(NodeTiers tiers, GroupCoordinator groups, Par
                                 select new SavedOffset(
                                     new(topicId.Value, each.Partition),
                                     each.Value.Offset,
-                                    each.Value.Metadata
+                                    each.Value.Metadata,
+                                    each.Value.IsMirrored
                                 ),
                             ]
                         )

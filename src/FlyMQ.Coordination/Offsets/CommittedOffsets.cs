@@ -180,7 +180,7 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
 
     /// <summary>
     /// KIP-211: offsets expire some time after their commit, and no sooner than that time after their group became empty. An old client may have set the time itself.
-    /// Offsets of deleted topics go at once.
+    /// Offsets of deleted topics go at once. A copied offset does not expire: once its topic is promoted, it is committed anew as this cluster's own.
     /// </summary>
     /// <param name="group">The group's id.</param>
     /// <param name="emptySinceMs">When the group lost its last member, ms since 1970; 0 when it has members or never had any.</param>
@@ -194,20 +194,30 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
         var left = committed.Count;
         foreach (var ((topic, partition), value) in committed)
         {
+            if (Pending.Has(group, topic, partition))
+            {
+                continue;
+            }
+
             var isExpired = context.EarliestUnixMs >= ExpiryOf(value, emptySinceMs) && !isRead(topic);
-            if ((isExpired || IsOrphan(topic, value.TopicId, context.Topics)) && !Pending.Has(group, topic, partition))
+            if (isExpired || IsOrphan(topic, value.TopicId, context.Topics))
             {
                 effects.Records.Add(new OffsetRecord(group, topic, partition, null));
                 left -= isExpired ? 1 : 0;
                 _deletedAt = isExpired ? _deletedAt : context.Timestamp;
+            }
+            else if (value.IsMirrored && !context.Topics.IsMirrored(topic))
+            {
+                var own = new OffsetCommitValue { Offset = value.Offset, Metadata = value.Metadata, TopicId = value.TopicId, CommitTimestamp = context.UnixMs };
+                effects.Records.Add(new OffsetRecord(group, topic, partition, own));
             }
         }
 
         return left;
     }
 
-    /// <summary>When the first offset of a group without members expires, in ms since 1970. Null if it has none.</summary>
-    public long? FirstExpiry(string group, long emptySinceMs) => Of(group).Values.Min(value => (long?)ExpiryOf(value, emptySinceMs));
+    /// <summary>When the first offset of a group without members expires, in ms since 1970. Null if none does.</summary>
+    public long? FirstExpiry(string group, long emptySinceMs) => Of(group).Values.Min(value => ExpiryOf(value, emptySinceMs));
 
     /// <summary>Whether the topic that an offset was committed for is gone. A later topic of the same name has another id.</summary>
     /// <param name="topic">The topic's name.</param>
@@ -311,8 +321,8 @@ internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memor
     private bool IsOvertaken(CommitSender sender, OffsetToCommit offset, OffsetCommitValue? before) =>
         before is null ? _deletedAt > sender.BusySince : !IsOf(offset.TopicId, before.TopicId) || (before is ReceivedOffset received && received.HasOvertaken(sender));
 
-    private long ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
-        value.ExpiresAtMs >= 0 ? value.ExpiresAtMs : long.CreateSaturating((Int128)Math.Max(emptySinceMs, value.CommitTimestamp) + options.OffsetsRetentionMs);
+    private long? ExpiryOf(OffsetCommitValue value, long emptySinceMs) =>
+        value.IsMirrored ? null : value.ExpiresAtMs >= 0 ? value.ExpiresAtMs : long.CreateSaturating((Int128)Math.Max(emptySinceMs, value.CommitTimestamp) + options.OffsetsRetentionMs);
 
     private void NoteSizes(GroupOffsets group, string topic, OffsetCommitValue? before, OffsetCommitValue? after)
     {

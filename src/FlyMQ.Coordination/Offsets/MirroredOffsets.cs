@@ -22,14 +22,17 @@ internal sealed record MirroredOffset(
 internal sealed record OffsetAhead(string Topic, int Partition, long Offset, bool IsMirrored);
 
 /// <param name="Error">NON_EMPTY_GROUP for a group that has members here. Its list then has what it would have taken.</param>
-internal sealed record MirroredCommit(string Group, ErrorCode Error, IReadOnlyList<OffsetAhead> Ahead);
+/// <param name="OvertakenBy">The highest stamp of a share group's positions, if that is above the reading's.</param>
+internal sealed record MirroredCommit(
+    string Group,
+    ErrorCode Error,
+    IReadOnlyList<OffsetAhead> Ahead,
+    long? OvertakenBy = null
+);
 
 /// <summary>Decides which of a source's offsets a group takes. It runs in the group's shard, so no member joins meanwhile.</summary>
 internal static class MirroredOffsets
 {
-    /// <summary>An offset that stands still is committed again, so that it does not expire just after a promotion.</summary>
-    private const long RenewalMs = 3_600_000;
-
     /// <param name="offsets">Of topics that are still being copied.</param>
     public static MirroredCommit Commit(
         GroupShard shard,
@@ -57,11 +60,7 @@ internal static class MirroredOffsets
                 known is null
                 || isAhead
                 || known.Offset < wanted
-                || (
-                    known.IsMirrored
-                    && known.Offset == wanted
-                    && (known.Metadata != offset.Metadata || context.UnixMs - known.CommitTimestamp > RenewalMs)
-                )
+                || (known.IsMirrored && known.Offset == wanted && known.Metadata != offset.Metadata)
             )
             {
                 // The source's leader epochs mean nothing here, and a consumer would take them for a truncation.

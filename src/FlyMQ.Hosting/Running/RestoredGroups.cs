@@ -103,7 +103,12 @@ internal sealed class RestoredGroups
                 .. group.Offsets.Select(saved => new ShareHeadRecord(
                     group.Id,
                     saved.Partition,
-                    new() { StateEpoch = nowMs, NextOffset = saved.Offset }
+                    new()
+                    {
+                        StateEpoch = nowMs,
+                        NextOffset = saved.Offset,
+                        MirroredAtMs = saved.IsMirrored ? MirroredShares.OldestReading : 0,
+                    }
                 )),
                 .. from saved in @group.Offsets
                 from page in DeadPages.FromText(saved.Metadata, saved.Offset, stateEpoch: nowMs)
@@ -121,6 +126,7 @@ internal sealed class RestoredGroups
                     CommitTimestamp = nowMs,
                     ExpiresAtMs = -1,
                     TopicId = saved.Partition.TopicId,
+                    IsMirrored = saved.IsMirrored,
                 }
             ));
 

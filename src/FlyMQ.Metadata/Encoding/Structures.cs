@@ -81,7 +81,7 @@ internal static class Structures
         writer.Bool(topic.IsInternal);
         writer.List(topic.Partitions, Partition);
         writer.Map(topic.Configs);
-        if (!topic.Pointers.IsEmpty || topic.Mirror is not null)
+        if (!topic.Pointers.IsEmpty || topic.Mirror is not null || !topic.FormerIds.IsEmpty)
         {
             writer.List(topic.Pointers, TierCodec.Write);
         }
@@ -90,13 +90,23 @@ internal static class Structures
         {
             writer.Struct(mirror, MirrorCodec.Write);
         }
+        else if (!topic.FormerIds.IsEmpty)
+        {
+            writer.Struct(topic, static (_, _) => { });
+        }
+
+        if (!topic.FormerIds.IsEmpty)
+        {
+            MirrorCodec.WriteIds(writer, topic.FormerIds);
+        }
     }
 
     public static TopicImage ReadTopic(ref MetadataReader reader) =>
         new(reader.Uuid(), reader.Text(), reader.Bool(), reader.List(ReadPartition), reader.Map())
         {
             Pointers = reader.AtEnd ? [] : reader.List(TierCodec.ReadPointer),
-            Mirror = reader.AtEnd ? null : reader.Struct(MirrorCodec.ReadTopic),
+            Mirror = reader.Struct(static (ref MetadataReader r) => r.AtEnd ? null : MirrorCodec.ReadTopic(ref r)),
+            FormerIds = reader.AtEnd ? [] : MirrorCodec.ReadIds(ref reader),
         };
 
     private static void Partition(MetadataWriter writer, PartitionImage partition)

@@ -6,7 +6,11 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <param name="SourceTopicId"><see cref="Guid.Empty"/> if the source has no topic ids.</param>
-internal sealed record NewMirroredTopic(NewTopic Topic, Guid SourceTopicId);
+internal sealed record NewMirroredTopic(NewTopic Topic, Guid SourceTopicId)
+{
+    /// <summary>The <see cref="TopicImage.OriginIds"/> at the source. They need <see cref="MetadataVersions.MirroredShares"/>.</summary>
+    public ImmutableArray<Guid> FormerIds { get; init; } = [];
+}
 
 /// <summary>Creates topics with their mirror's mark, so that no producer ever reaches them. Each is judged for itself.</summary>
 /// <param name="NowMs">In ms since 1970.</param>
@@ -23,6 +27,10 @@ internal sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, 
         {
             w.Struct(each.Topic, CreateTopics.WriteTopic);
             w.Uuid(each.SourceTopicId);
+            if (!each.FormerIds.IsEmpty)
+            {
+                MirrorCodec.WriteIds(w, each.FormerIds);
+            }
         });
     }
 
@@ -32,7 +40,11 @@ internal sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, 
             reader.Uuid(),
             reader.Int(),
             reader.List(
-                static (ref MetadataReader r) => new NewMirroredTopic(r.Struct(CreateTopics.ReadTopic), r.Uuid())
+                static (ref MetadataReader r) =>
+                    new NewMirroredTopic(r.Struct(CreateTopics.ReadTopic), r.Uuid())
+                    {
+                        FormerIds = MirrorCodec.ReadIds(ref r),
+                    }
             )
         );
 
@@ -62,7 +74,7 @@ internal sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, 
         if (item.Error == ErrorCode.None)
         {
             var mark = new MirroredTopic(mirror.Name, wanted.SourceTopicId, NowMs);
-            edit.Put(edit.Image.TopicsById[item.TopicId] with { Mirror = mark });
+            edit.Put(edit.Image.TopicsById[item.TopicId] with { Mirror = mark, FormerIds = wanted.FormerIds });
         }
 
         return item;

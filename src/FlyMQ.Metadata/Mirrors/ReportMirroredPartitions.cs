@@ -47,7 +47,14 @@ internal sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorRe
                 .Where(report => topic.PartitionOrNull(report.Id.Partition)?.LeaderEpoch == report.LeaderEpoch)
                 .Aggregate(mark, With);
             var isDone = mark.Partitions.Values.Count(partition => partition.IsPromoted) == topic.Partitions.Length;
-            edit.Put(topic with { Mirror = isDone ? null : mark });
+            var keepsId = isDone && MetadataVersions.Of(edit.Image) >= MetadataVersions.MirroredShares;
+            edit.Put(
+                topic with
+                {
+                    Mirror = isDone ? null : mark,
+                    FormerIds = keepsId ? topic.OriginIds : topic.FormerIds,
+                }
+            );
             if (isDone)
             {
                 edit.Put(edit.Image.Mirrors[mark.Mirror].Without(topic, MirrorEnd.Promoted));

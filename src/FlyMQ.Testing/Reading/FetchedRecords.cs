@@ -15,26 +15,14 @@ internal static class FetchedRecords
     public static (List<FlyMQRecord> Records, long Next) Of(FetchResponse.PartitionData data, long from, long end)
     {
         var bytes = (data.Records as SequenceRecordsSource)?.Records.ToArray() ?? [];
-        var aborted = new Queue<FetchResponse.AbortedTransaction>(
-            (data.AbortedTransactions ?? []).OrderBy(t => t.FirstOffset)
-        );
-        HashSet<long> aborting = [];
+        var aborted = new AbortedBatches(data);
         List<FlyMQRecord> records = [];
         var next = from;
         for (var batches = new RecordBatchReader(bytes); next < end && batches.MoveNext(); )
         {
             var header = batches.Header;
             next = header.NextOffset.Value;
-            while (aborted.TryPeek(out var transaction) && transaction.FirstOffset < next)
-            {
-                aborting.Add(aborted.Dequeue().ProducerId);
-            }
-
-            if (header.IsControl)
-            {
-                aborting.Remove(header.ProducerId);
-            }
-            else if (!(header.IsTransactional && aborting.Contains(header.ProducerId)))
+            if (!aborted.IsAborted(batches.Current, header) && !header.IsControl)
             {
                 using var opened = OpenedBatch.Open(batches.Current, header, MaxOpenedBytes);
                 foreach (var record in opened.Records)

@@ -7,7 +7,13 @@ namespace FlyMQ.Tiering.Formats;
 
 /// <param name="Offset">A consumer group's committed offset, or a share group's start offset.</param>
 /// <param name="Metadata">That of the commit, or the share group's dead jobs below the offset.</param>
-internal readonly record struct SavedOffset(TopicIdPartition Partition, long Offset, string Metadata);
+/// <param name="IsMirrored">A mirror has copied it, and it was not changed since.</param>
+internal readonly record struct SavedOffset(
+    TopicIdPartition Partition,
+    long Offset,
+    string Metadata,
+    bool IsMirrored = false
+);
 
 /// <summary>Has no time of a commit, so a group that commits the same offsets again causes no upload.</summary>
 internal sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<SavedOffset> Offsets)
@@ -23,6 +29,10 @@ internal sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<S
                 w.Int(saved.Partition.Partition);
                 w.Int(saved.Offset);
                 w.Text(saved.Metadata);
+                if (saved.IsMirrored)
+                {
+                    w.Bool(true);
+                }
             });
         });
 
@@ -30,7 +40,7 @@ internal sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<S
         reader.List(static (ref MetadataReader r) => new SavedGroup(r.Text(), r.Bool(), r.List(ReadOffset)));
 
     private static SavedOffset ReadOffset(ref MetadataReader reader) =>
-        new(new(reader.Uuid(), reader.Int32()), reader.Int(), reader.Text());
+        new(new(reader.Uuid(), reader.Int32()), reader.Int(), reader.Text(), reader.Bool());
 }
 
 /// <summary>Names an object with all groups of one partition of <c>__consumer_offsets</c>.</summary>

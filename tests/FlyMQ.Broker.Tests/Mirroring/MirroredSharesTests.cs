@@ -126,7 +126,7 @@ public sealed class MirroredSharesTests
     private (ErrorCode Error, List<ShareRecord> Records) Take(MirroredShare share)
     {
         var effects = new Effects();
-        var commit = new MirroredShares(_group, _charges.Account, () => 7).Take([share], effects, _context);
+        var commit = new MirroredShares(_group, _charges.Account, () => 7).Take([share], effects);
         return (commit.Error, [.. effects.Records.Cast<ShareRecord>()]);
     }
 

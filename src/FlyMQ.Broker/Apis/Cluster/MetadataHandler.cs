@@ -60,7 +60,7 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
             ],
             ClusterAuthorizedOperations = context.ClusterOperationsIf(request.IncludeClusterAuthorizedOperations),
             Topics = asked is null
-                ? [.. SortedTopics.Of(image).Where(t => context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(t.Name))).Select(t => Describe(image, t, OperationsOn(t.Name)))]
+                ? [.. SortedTopics.Of(image).Where(t => context.IsAllowedWithoutAudit(AclOperation.Describe, Resource.Topic(t.Name))).Select(t => Describe(image, t, OperationsOn(t.Name), request.IncludeOriginIds))]
                 : [.. asked.Select(t => t.TopicId == Guid.Empty ? Find(image, t.Name, OperationsOn, refused) : Find(image, t.TopicId, OperationsOn, context))],
         };
     }
@@ -117,12 +117,13 @@ internal sealed class MetadataHandler(IMetadataQuorum metadata, NamedLeaders lea
             : new MetadataResponseTopic { Name = name, ErrorCode = TopicNames.IsValid(name) ? error : ErrorCode.InvalidTopicException, TopicAuthorizedOperations = operationsOn(name) };
     }
 
-    private MetadataResponseTopic Describe(ClusterImage image, TopicImage topic, int operations) => new()
+    private MetadataResponseTopic Describe(ClusterImage image, TopicImage topic, int operations, bool withOrigins = false) => new()
     {
         Name = topic.Name,
         TopicId = topic.Id,
         IsInternal = topic.IsInternal,
         TopicAuthorizedOperations = operations,
+        OriginIds = withOrigins ? [.. topic.OriginIds] : [],
         Partitions =
         [
             .. leaders.PartitionsOf(topic).Select((partition, index) => new MetadataResponse.MetadataResponsePartition

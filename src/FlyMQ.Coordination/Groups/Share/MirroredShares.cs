@@ -8,7 +8,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>A share group's position at a mirror's source, with its jobs in a range of offsets.</summary>
 /// <param name="TopicId">The id of the topic here.</param>
-/// <param name="ReadAtMs">When the source was asked, in ms since 1970.</param>
+/// <param name="ReadAtMs">The stamp of the reading. A later one has a higher stamp.</param>
 /// <param name="NextOffset">Not beyond what is copied.</param>
 /// <param name="Jobs">
 /// A <see cref="ShareJobsValue"/> with the ids of this cluster. Null if the position may not move forward yet: it then
@@ -33,16 +33,17 @@ internal sealed record MirroredShare(
 /// <param name="memory">Of offsets.</param>
 internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<long> newStateEpoch)
 {
-    /// <summary>A reading that is further in the future than this had a wrong clock, and holds no other back.</summary>
-    private const int MostSkewMs = 10_000;
+    /// <summary>The stamp of a copied position that any reading may replace.</summary>
+    public const long OldestReading = 1;
 
     private readonly List<ShareRecord> _records = [];
 
     /// <param name="shares">Each partition once.</param>
     /// <returns>FENCED_STATE_EPOCH if a newer reading has been taken. It names the positions that were changed here.</returns>
-    public MirroredCommit Take(IEnumerable<MirroredShare> shares, Effects effects, ShardContext context)
+    public MirroredCommit Take(IEnumerable<MirroredShare> shares, Effects effects)
     {
         var error = ErrorCode.None;
+        long? overtakenBy = null;
         List<OffsetAhead> own = [];
         HashSet<Guid> topics = [];
         foreach (var share in shares)
@@ -62,7 +63,8 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
                 _records.Add(new ShareTopicRecord(group.Id, share.TopicId, new ShareTopicValue()));
             }
 
-            var isOvertaken = head?.MirroredAtMs > share.ReadAtMs && head.MirroredAtMs < context.UnixMs + MostSkewMs;
+            var isOvertaken = head?.MirroredAtMs > share.ReadAtMs;
+            overtakenBy = isOvertaken ? Math.Max(overtakenBy ?? 0, head!.MirroredAtMs) : overtakenBy;
             if (share.Jobs is null)
             {
                 Hold(share, partition, head, isOvertaken);
@@ -73,7 +75,12 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
             }
         }
 
-        return new MirroredCommit(group.Id, TryAppend(effects) ? error : ErrorCode.CoordinatorNotAvailable, own);
+        return new MirroredCommit(
+            group.Id,
+            TryAppend(effects) ? error : ErrorCode.CoordinatorNotAvailable,
+            own,
+            overtakenBy
+        );
     }
 
     /// <summary>The positions that a group would take if it had no members.</summary>
@@ -94,8 +101,7 @@ internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Fun
     {
         if (head is not { NextOffset: >= 0 })
         {
-            // Any reading may replace this one.
-            AddHead(partition, head, head?.StateEpoch ?? newStateEpoch(), share.Start, readAtMs: 1, []);
+            AddHead(partition, head, head?.StateEpoch ?? newStateEpoch(), share.Start, OldestReading, []);
         }
         else if (share.NextOffset < head.NextOffset && !isOvertaken)
         {

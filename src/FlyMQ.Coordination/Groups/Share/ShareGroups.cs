@@ -158,7 +158,7 @@ internal sealed class ShareGroups(
 
         var group = Find(groupId) ?? newGroup(groupId, context);
         return group.IsEmpty
-            ? new MirroredShares(group, Charges.Account, Positions.NewStateEpoch).Take(shares, effects, context)
+            ? new MirroredShares(group, Charges.Account, Positions.NewStateEpoch).Take(shares, effects)
             : new MirroredCommit(groupId, ErrorCode.NonEmptyGroup, MirroredShares.Missed(group, shares));
     }
 

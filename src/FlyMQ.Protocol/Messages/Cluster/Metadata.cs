@@ -20,6 +20,10 @@ public sealed partial class MetadataRequest
     [Since(9), Tag(10_000), Ignorable]
     public byte[] SchemaQuestion { get; set; } = [];
 
+    /// <summary>FlyMQ's own: a mirror asks for the ids that topics have had in other clusters. Kafka skips it.</summary>
+    [Since(9), Tag(10_001), Ignorable]
+    public bool IncludeOriginIds { get; set; }
+
     public sealed partial class MetadataRequestTopic
     {
         [Since(10), Ignorable]
@@ -85,6 +89,10 @@ public sealed partial class MetadataResponse
 
         [Since(8)]
         public int TopicAuthorizedOperations { get; set; } = int.MinValue;
+
+        /// <summary>FlyMQ's own: the answer to <see cref="MetadataRequest.IncludeOriginIds"/>, if all topics are asked for.</summary>
+        [Since(9), Tag(10_000)]
+        public List<Guid> OriginIds { get; set; } = [];
     }
 
     public sealed partial class MetadataResponsePartition

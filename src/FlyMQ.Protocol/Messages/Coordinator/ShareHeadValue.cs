@@ -60,7 +60,7 @@ public sealed partial class ShareHeadValue
     [Tag(8)]
     public bool BeginsAtStart { get; set; }
 
-    /// <summary>When a mirror has read this position at its source, in ms since 1970. 0 once it has been changed here.</summary>
+    /// <summary>The stamp of the reading in which a mirror has copied this position. 0 once it has been changed here.</summary>
     [Tag(9)]
     public long MirroredAtMs { get; set; }
 

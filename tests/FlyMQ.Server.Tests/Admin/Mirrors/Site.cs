@@ -1,6 +1,13 @@
+using FlyMQ.Broker.Logging;
 using FlyMQ.Client.Admin;
+using FlyMQ.Files;
+using FlyMQ.Hosting.Composition;
+using FlyMQ.Observability.Health;
+using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 
@@ -23,9 +30,15 @@ internal sealed class Site : IAsyncDisposable
 
     public int GuardedPort { get; } = Compatibility.Brokers.FreePorts.Take(1);
 
+    /// <summary>The clock of the next start.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
+    /// <summary>Gives the next start values that no setting allows.</summary>
+    public Func<BrokerOptions, BrokerOptions> Change { get; set; } = options => options;
+
     public async Task StartAsync(params (string, string)[] settings)
     {
-        _broker = await SharedBroker.StartAsync(
+        var options = SharedBroker.OptionsOf(
             Folder,
             [
                 ("listeners", $"clients=127.0.0.1:0,guarded={Guarded}"),
@@ -33,6 +46,16 @@ internal sealed class Site : IAsyncDisposable
                 ("offsets.topic_num_partitions", "2"),
                 .. settings,
             ]
+        );
+        _broker = await BrokerHost.StartAsync(
+            Change(options),
+            NullLoggerFactory.Instance,
+            new LogLevels(LogLevel.None),
+            new BrokerWatch(TimeProvider.System),
+            Assert.Fail,
+            Time,
+            OsFiles.Instance,
+            CancellationToken.None
         );
         (Api, Kafka) = (new Api(_broker.AdminPort), new Kafka(_broker.Listeners[0].Advertised.Port));
     }

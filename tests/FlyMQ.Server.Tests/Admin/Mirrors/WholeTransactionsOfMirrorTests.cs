@@ -136,6 +136,34 @@ public sealed class WholeTransactionsOfMirrorTests
     }
 
     [Fact]
+    public async Task Browsing_shows_none_of_a_run_of_withdrawn_transactions()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        await both.Source.CreateAsync("input", 1);
+        await both.Source.CreateAsync("debits", 1);
+        await both.Source.CreateAsync("credits", 1);
+        await both.Source.ProduceAsync("input", 0, "1", "2", "3");
+        await using var wire = await ConnectAsync(both.Source);
+        var writer = await new WireProducer(wire, "bank", version2: true).InitAsync();
+        await TransferAsync(writer, 1);
+        await both.MirrorAsync();
+        await both.CommittedAsync("bank", 1);
+        await both.Source.AllowAsync(new AclInfo("User:mirror", "Topic", "credits", "Read") { Permission = "Deny" });
+        await both.UntilAsync(status => status.Topics[0].Partitions[0].Error is not null);
+        await TransferAsync(writer, 2);
+        await TransferAsync(writer, 3);
+        await both.CopiedAsync(2, 6, 3);
+        await both.Source.StopAsync();
+        await both.PromoteAsync(Forced);
+
+        foreach (var order in new[] { "asc", "desc" })
+        {
+            var page = await both.Copy.Api.GetAsync<RecordPage>($"topics/debits/records?order={order}");
+            Assert.Equal(["1"], page.Records.Select(record => record.Value));
+        }
+    }
+
+    [Fact]
     public async Task An_operator_may_keep_the_parts()
     {
         await using var both = await TwoBrokers.StartAsync();

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Client.Admin;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Observability.Health;
+using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Options;
 using Microsoft.Extensions.Logging;
@@ -27,6 +28,21 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
     public static string TimeAt(long timestamp) =>
         $"{DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-ddTHH:mm:ss.fff}Z";
 
+    public static BrokerOptions OptionsOf(string folder, params (string, string)[] settings) =>
+        Loading.Accepted(
+            null,
+            [
+                ("data_dir", folder),
+                ("observability.metrics.enabled", "false"),
+                ("storage.journal_file_bytes", $"{8 << 20}"),
+                ("admin.listen", "127.0.0.1:0"),
+                ("security.admin_password", Api.Password),
+                ("authorization.enabled", "true"),
+                ("authorization.super_users", "User:admin;User:ANONYMOUS"),
+                .. settings,
+            ]
+        );
+
     public static Task<IRunningBroker> StartAsync(string folder, params (string, string)[] settings) =>
         StartAsync(folder, NullLoggerFactory.Instance, settings);
 
@@ -43,19 +59,7 @@ public sealed class SharedBroker : IAsyncLifetime, ICollectionFixture<SharedBrok
         params (string, string)[] settings
     ) =>
         BrokerHost.StartAsync(
-            Loading.Accepted(
-                null,
-                [
-                    ("data_dir", folder),
-                    ("observability.metrics.enabled", "false"),
-                    ("storage.journal_file_bytes", $"{8 << 20}"),
-                    ("admin.listen", "127.0.0.1:0"),
-                    ("security.admin_password", Api.Password),
-                    ("authorization.enabled", "true"),
-                    ("authorization.super_users", "User:admin;User:ANONYMOUS"),
-                    .. settings,
-                ]
-            ),
+            OptionsOf(folder, settings),
             loggers,
             levels,
             new BrokerWatch(TimeProvider.System),

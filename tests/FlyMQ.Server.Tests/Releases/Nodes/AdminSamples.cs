@@ -173,6 +173,16 @@ internal static class AdminSamples
         Offsets: [new("workers", [], [new("jobs", Guid.AllBitsSet, 1, 50, 300, 200, [1, 2], 100)])]
     );
 
+    private static readonly ReportRequest GoneGroup = new(
+        ReportKind.MirroredOffsets,
+        Offsets: [new("billing", [], GoneFrom: "old")]
+    );
+
+    private static readonly NodeReport OfOvertakenShares = new(
+        2,
+        Commits: [new("workers", Protocol.ErrorCode.FencedStateEpoch, [], OvertakenBy: 60)]
+    );
+
     private static readonly NodeReport OfMirroredTransactions = new(
         2,
         Mirror: new([
@@ -248,6 +258,8 @@ internal static class AdminSamples
                 NodeJson.Default.NodeReport
             ),
             Json($"{Request}-MirroredShares", MirroredShares, NodeJson.Default.ReportRequest),
+            Json($"{Request}-GoneGroup", GoneGroup, NodeJson.Default.ReportRequest),
+            Json($"{Answer}-OvertakenShares", OfOvertakenShares, NodeJson.Default.NodeReport),
             Json($"{Answer}-Mirror", OfMirror, NodeJson.Default.NodeReport),
             Json(
                 $"{Request}-MirroredTransactions",

@@ -1,0 +1,56 @@
+using FlyMQ.Admin.Nodes;
+using FlyMQ.Broker.Mirroring;
+
+namespace FlyMQ.Admin.Mirrors;
+
+/// <summary>
+/// Deletes the copies of groups that the source no longer has. It waits long, because a failing source lists no group of a
+/// broker that it has lost. A new controller begins anew. One loop owns it.
+/// </summary>
+internal sealed class GoneGroups(AdminCluster cluster, string mirror, CancellationToken cancellation)
+{
+    /// <summary>The wait, unless offsets expire sooner. A controller is likely to last so long.</summary>
+    private const long LongestWaitMs = 24 * 3_600_000;
+
+    private Dictionary<string, long> _missingSince = [];
+    private long? _lookedAt;
+
+    /// <summary>Takes each reading of the source. It looks at the groups here as often as offsets expire.</summary>
+    /// <param name="findings">A round with a problem may have missed groups.</param>
+    public async Task DropAsync(List<SourceGroup> read, OffsetCopy copy, Findings findings)
+    {
+        var (parts, time) = (cluster.Backend.Parts, cluster.Backend.Parts.Time);
+        var there = read.Where(group => group.Offsets.Count > 0).Select(group => group.Id).ToHashSet();
+        foreach (var id in there)
+        {
+            _missingSince.Remove(id);
+        }
+
+        if (
+            findings.Problems.Count > 0
+            || (_lookedAt is { } at && MsSince(at) < parts.Groups.ExpirationCheckIntervalMs)
+        )
+        {
+            return;
+        }
+
+        var now = (_lookedAt = time.GetTimestamp()).Value;
+        var (reports, _) = await cluster.ReportsAsync(new ReportRequest(ReportKind.Groups), cancellation);
+
+        // The source tells no offsets in a topic that it has deleted, and the copy of such a topic keeps its groups.
+        _missingSince = reports
+            .SelectMany(report => report.Groups!)
+            .SelectMany(group => group.Lags, (group, lag) => (group.Id, lag.Topic))
+            .GroupBy(each => each.Id, each => each.Topic)
+            .Where(topics =>
+                !there.Contains(topics.Key)
+                && topics.All(copy.IsCopied)
+                && FollowingGroup.Copies(parts.Metadata.Image, mirror, topics.Key)
+            )
+            .ToDictionary(topics => topics.Key, topics => _missingSince.GetValueOrDefault(topics.Key, now));
+        var waitMs = Math.Min(LongestWaitMs, parts.Groups.Groups.OffsetsRetentionMs);
+        await copy.DropAsync(_missingSince.Where(since => MsSince(since.Value) > waitMs).Select(since => since.Key));
+
+        double MsSince(long timestamp) => time.GetElapsedTime(timestamp).TotalMilliseconds;
+    }
+}
