@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text;
 using Confluent.Kafka;
 
@@ -39,10 +40,10 @@ public sealed class BatchTests(SharedBroker broker)
         }
 
         await broker.RunAsync("topics purge merged -p 2 --before 30 --yes");
-        await using var earlier = await EarlierBroker.StartAsync(broker);
         foreach (var options in new[] { "", "-o json", "-o csv --from -40", "-p 1,3 --from 10 --until 200" })
         {
-            var expected = (await earlier.TryAsync($"consume merged {options}")).Succeeded().Lines;
+            // What fits one page comes by the JSON route.
+            var expected = (await broker.RunAsync($"consume merged {options} -n 10000")).Lines;
             Assert.True(expected.Length > 100);
             Assert.Equal(expected, (await broker.RunAsync($"consume merged {options}")).Lines);
         }
@@ -67,20 +68,22 @@ public sealed class BatchTests(SharedBroker broker)
     }
 
     [Fact]
-    public async Task An_earlier_broker_gets_the_same_records_in_the_same_partitions()
+    public async Task Batches_and_the_JSON_route_put_the_same_records_in_the_same_partitions()
     {
-        const string Input = "anna:1\nben:2\ncarl:3\ndora:4\nanna:5\n";
+        string[] keys = ["anna", "ben", "carl", "dora", "anna"];
         await Task.WhenAll(broker.CreateAsync("as-batches", 7), broker.CreateAsync("as-json", 7));
-        await using var earlier = await EarlierBroker.StartAsync(broker);
-        await broker.RunAsync("produce as-batches --key-separator : -H a=b", Input);
-        (await earlier.TryAsync("produce as-json --key-separator : -H a=b", Input)).Succeeded();
+        using var http = new HttpClient();
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{SharedBroker.Password}")));
+
+        await broker.RunAsync("produce as-batches --key-separator :", string.Join('\n', keys.Select((key, i) => $"{key}:{i}")));
+        var records = keys.Select((key, i) => new { key, value = $"{i}" });
+        (await http.PostAsJsonAsync($"{broker.Url}/api/v1/topics/as-json/records", new { records })).EnsureSuccessStatusCode();
+
         Assert.Equal(5, Stored("as-json").Count());
         Assert.Equal(Stored("as-json"), Stored("as-batches"));
 
         IEnumerable<string> Stored(string topic) =>
-            broker
-                .Read(topic)
-                .Select(r => $"{r.Partition} {r.Message.Key![0]} {r.Message.Value![0]} {r.Message.Headers[0].Key}");
+            broker.Read(topic).Select(r => $"{r.Partition} {r.Message.Key![0]} {r.Message.Value![0]}");
     }
 
     [Fact]
@@ -108,8 +111,7 @@ public sealed class BatchTests(SharedBroker broker)
         string[] values = [.. Enumerable.Range(0, 900).Select(p => $"{p:D3}")];
         var rows = values.Select(value => $"{value},{value}").Prepend("partition,value");
         await broker.RunAsync("produce wide --input csv", string.Join('\n', rows));
-        await using var proxy = await EarlierBroker.StartAsync(broker);
-        proxy.HasAllRoutes = true;
+        await using var proxy = await BrokerProxy.StartAsync(broker);
 
         Assert.Equal(values, (await proxy.TryAsync("consume wide")).Succeeded().Lines);
 

@@ -38,10 +38,6 @@ public sealed class HeldRecordsTests(SharedBroker broker)
         }
 
         Assert.Equal(102, (await broker.RunAsync("consume held --uncommitted")).Lines.Length);
-        await using var earlier = await EarlierBroker.StartAsync(broker);
-        var fromEarlier = await earlier.TryAsync("consume held");
-        Assert.Equal((1, "before\n"), (fromEarlier.Code, fromEarlier.Output));
-        Assert.Contains("offset 1", fromEarlier.Error);
 
         var output = new WatchedOutput();
         var following = CliRun.OfAsync(broker.Arguments("consume held -f -n 101"), Stream.Null, output: output);

@@ -46,9 +46,9 @@ public sealed class PartitionerTests(SharedBroker broker)
     {
         await broker.RunAsync("topics create ledgers --partitions 7 --config cleanup.policy=compact");
         var home = (await WriteAsync("ledgers", "anna", "42")).Partition.Value;
-        await using var proxy = await EarlierBroker.StartAsync(broker);
+        await using var proxy = await BrokerProxy.StartAsync(broker);
         // The limits, the subjects, the topic and its newest records are asked for. The records get no further.
-        (proxy.HasAllRoutes, proxy.RequestsLeft) = (true, 4);
+        proxy.RequestsLeft = 4;
 
         var run = await proxy.TryAsync(
             "produce ledgers --key-separator :",

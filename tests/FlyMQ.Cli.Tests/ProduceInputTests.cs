@@ -140,12 +140,10 @@ public sealed class ProduceInputTests(SharedBroker broker)
     public async Task A_dry_run_refuses_what_the_real_run_refuses(string config, string record, string reason)
     {
         var topic = await NewTopicAsync($"--config {config}");
-        await using var earlier = await EarlierBroker.StartAsync(broker);
         foreach (var flag in new[] { "--dry-run", "" })
         {
             var (line, input) = ($"produce {topic} -i json {flag}", $"{{\"key\": 1, \"value\": 1}}\n{record}\n");
             (await broker.TryAsync(line, input)).FailedWith(reason).FailedWith("line 2 of standard input");
-            (await earlier.TryAsync(line, input)).FailedWith(reason);
         }
 
         Assert.Empty(broker.Read(topic));

@@ -63,7 +63,7 @@ public sealed class SchemaImportTests : IAsyncLifetime
             (await _target.RunAsync($"{import} --dry-run")).Lines
         );
         Assert.Equal("[]", await _here.AskAsync(All));
-        await using var proxy = await EarlierBroker.StartAsync(_target);
+        await using var proxy = await BrokerProxy.StartAsync(_target);
         for (
             proxy.RequestsLeft = 1;
             proxy.RequestsLeft is var allowed && await proxy.TryAsync(import) is { Code: not 0 } run;

@@ -7,9 +7,9 @@ namespace FlyMQ.Cli.Tests;
 public sealed class StoredPasswordTests(SharedBroker broker) : IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("flymq-home-");
-    private EarlierBroker _other = null!;
+    private BrokerProxy _other = null!;
 
-    public async ValueTask InitializeAsync() => _other = await EarlierBroker.StartAsync(broker);
+    public async ValueTask InitializeAsync() => _other = await BrokerProxy.StartAsync(broker);
 
     public async ValueTask DisposeAsync()
     {

@@ -186,9 +186,9 @@ public sealed class TruthfulSearchTests(SharedBroker broker)
     public async Task A_proxy_that_loses_the_answer_does_not_say_that_nothing_is_written()
     {
         await broker.CreateAsync("unanswered");
-        await using var proxy = await EarlierBroker.StartAsync(broker);
+        await using var proxy = await BrokerProxy.StartAsync(broker);
         // The limits and the subjects are asked for first.
-        (proxy.HasAllRoutes, proxy.RequestsLeft) = (true, 2);
+        proxy.RequestsLeft = 2;
 
         (await proxy.TryAsync("produce unanswered", "a\n")).FailedWith("may have been made");
     }

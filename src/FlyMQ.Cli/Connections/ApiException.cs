@@ -9,9 +9,6 @@ internal sealed class ApiException(string message, int? status = null, string? e
 
     public string? Error { get; } = error;
 
-    /// <summary>True if the broker is of a release that lacks the route.</summary>
-    public bool IsUnknownRoute => Status == 404 && Error is null;
-
     /// <summary>True for what a restart of a node causes.</summary>
     public bool IsTransient => Status is null or 502 or 503 or 504;
 }

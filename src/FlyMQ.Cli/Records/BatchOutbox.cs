@@ -39,18 +39,10 @@ internal sealed class BatchOutbox : IOutbox
     public int MaxRecordBytes => _topic.MaxRecordBytes;
 
     /// <param name="keys">Is told of the keys that the partitioner places.</param>
-    /// <returns>Null if the broker is of a release without this route.</returns>
-    public static async Task<BatchOutbox?> OpenAsync(AdminCalls api, ApiPath path, string partitioner, PlacedKeys keys)
+    public static async Task<BatchOutbox> OpenAsync(AdminCalls api, ApiPath path, string partitioner, PlacedKeys keys)
     {
-        try
-        {
-            var opened = await api.SendAsync<ProducedBatches>(HttpMethod.Post, path);
-            return new BatchOutbox(api, path, opened.Topic, partitioner, keys);
-        }
-        catch (ApiException error) when (error.IsUnknownRoute)
-        {
-            return null;
-        }
+        var opened = await api.SendAsync<ProducedBatches>(HttpMethod.Post, path);
+        return new BatchOutbox(api, path, opened.Topic, partitioner, keys);
     }
 
     public bool HasRoomFor(in InputRecord record) =>

@@ -39,7 +39,7 @@ internal sealed class BatchPages(AdminCalls api, ApiPath path, TimeRange times, 
 
     /// <param name="path">That of the route, with the isolation.</param>
     /// <param name="withRange">Adds the partitions and the positions.</param>
-    /// <returns>Null if the broker is of a release without this route, or if a partition is offline.</returns>
+    /// <returns>Null if a partition is offline.</returns>
     public static async Task<BatchPages?> OpenAsync(
         AdminCalls api,
         ApiPath path,
@@ -54,7 +54,7 @@ internal sealed class BatchPages(AdminCalls api, ApiPath path, TimeRange times, 
         {
             await api.GetBatchesAsync(withRange(path), (first, _) => index = first);
         }
-        catch (ApiException error) when (error.IsUnknownRoute || error.Error == "LEADER_NOT_AVAILABLE")
+        catch (ApiException error) when (error.Error == "LEADER_NOT_AVAILABLE")
         {
             return null;
         }

@@ -25,16 +25,9 @@ internal sealed class EncodingOutbox(AdminCalls api, ApiPath path, IOutbox inner
     /// <summary>Fails if the schemas cannot be used, before any input is read.</summary>
     public static async Task<EncodingOutbox> OpenAsync(AdminCalls api, ApiPath path, IOutbox inner)
     {
-        try
-        {
-            var outbox = new EncodingOutbox(api, path, inner);
-            outbox.TakesOnlyObjects = (await outbox.EncodeAsync([])).TakesOnlyObjects;
-            return outbox;
-        }
-        catch (ApiException error) when (error.IsUnknownRoute)
-        {
-            throw new IOException("The broker is of a release without a schema registry. Upgrade it.", error);
-        }
+        var outbox = new EncodingOutbox(api, path, inner);
+        outbox.TakesOnlyObjects = (await outbox.EncodeAsync([])).TakesOnlyObjects;
+        return outbox;
     }
 
     public bool HasRoomFor(in InputRecord record) => _records.HasRoomFor(record);

@@ -41,22 +41,13 @@ internal sealed class HeldRecords(Invocation run, int[] partitions, WrittenPosit
 
     public async Task<List<OpenTransactionInfo>> FindAsync()
     {
-        IEnumerable<OpenTransactionInfo> open;
-        try
-        {
-            var path = TopicCommands.PathOf(run, "open-transactions");
-            open = await run.Api.ListAsync<OpenTransactionInfo>(
-                path.With("partition", partitions is [] ? null : string.Join(',', partitions))
-            );
-            // The pages of records name those partitions.
-            SawOffline = run.Api.MissingNodes.Count > 0;
-            run.Api.MissingNodes.Clear();
-        }
-        catch (ApiException error) when (error.IsUnknownRoute)
-        {
-            open = await AskEarlierBrokerAsync();
-        }
-
+        var path = TopicCommands.PathOf(run, "open-transactions");
+        var open = await run.Api.ListAsync<OpenTransactionInfo>(
+            path.With("partition", partitions is [] ? null : string.Join(',', partitions))
+        );
+        // The pages of records name those partitions.
+        SawOffline = run.Api.MissingNodes.Count > 0;
+        run.Api.MissingNodes.Clear();
         return
         [
             .. open.Where(t => !(until?.Offset <= t.Offset || until?.Time?.ToUnixTimeMilliseconds() <= t.Timestamp)),
@@ -100,22 +91,4 @@ internal sealed class HeldRecords(Invocation run, int[] partitions, WrittenPosit
         };
         return $"Partition {t.Partition} stops at offset {t.Offset}, where a transaction of {owner} is open. {behind}";
     }
-
-    // It knows where transactions begin, but not what lies behind them.
-    private async Task<IEnumerable<OpenTransactionInfo>> AskEarlierBrokerAsync() =>
-        from producer in await run.Api.ListAsync<ProducerInfo>(TopicCommands.PathOf(run, "producers"))
-        where
-            producer.TransactionStartOffset is not null && (partitions is [] || partitions.Contains(producer.Partition))
-        group producer by producer.Partition into ofPartition
-        let first = ofPartition.MinBy(producer => producer.TransactionStartOffset)
-        let offset = first.TransactionStartOffset!.Value
-        select new OpenTransactionInfo(
-            first.Partition,
-            offset,
-            offset + 1,
-            0,
-            IsExact: false,
-            Timestamp: null,
-            first.ProducerId
-        );
 }

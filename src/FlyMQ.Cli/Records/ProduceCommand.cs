@@ -38,11 +38,11 @@ internal static class ProduceCommand
         var isTyped = run.Terminal.IsInputTerminal && files.Contains(StandardInput);
         using var progress = new ProgressLine(run.Terminal, isTyped ? TimeSpan.MaxValue : ProgressLine.UsualDelay);
         var keys = new PlacedKeys(run, warning => Tell($"flymq-cli: {warning}"));
-        using var plain = await OpenOutboxAsync(run, options.PartitionerName, keys);
+        var batches = TopicCommands.PathOf(run, "batches").With("dry_run", run.Get(Inputs.DryRun));
+        using var plain = await BatchOutbox.OpenAsync(run.Api, batches, options.PartitionerName, keys);
         using var encoder = encoding is null ? null : await EncodingOutbox.OpenAsync(run.Api, encoding, plain);
-        var outbox = encoder ?? plain;
-        // A broker without the route for batches is older than the registry.
-        var subjects = plain is BatchOutbox ? await TopicSubjects.FindAsync(run) : TopicSubjects.None;
+        var outbox = (IOutbox?)encoder ?? plain;
+        var subjects = await TopicSubjects.FindAsync(run);
         if (isTyped)
         {
             run.Terminal.Tell("Type the records. Ctrl-D ends.");
@@ -106,19 +106,6 @@ internal static class ProduceCommand
 
         string Summary() =>
             $"{(isDryRun ? "Would write" : "Wrote")} {Words.Count(sender.Written, "record")} to {topic}.";
-    }
-
-    private static async Task<IOutbox> OpenOutboxAsync(Invocation run, string partitioner, PlacedKeys keys)
-    {
-        var path = TopicCommands.PathOf(run, "batches").With("dry_run", run.Get(Inputs.DryRun));
-        if (await BatchOutbox.OpenAsync(run.Api, path, partitioner, keys) is { } outbox)
-        {
-            return outbox;
-        }
-
-        return partitioner == Partitioner.Java
-            ? new JsonOutbox(run.Api, TopicCommands.PathOf(run, "records").With("dry_run", run.Get(Inputs.DryRun)))
-            : throw new IOException("The broker is of a release with only one partitioner. Upgrade it.");
     }
 
     private static string[] FilesOf(Invocation run)

@@ -6,14 +6,14 @@ using Microsoft.AspNetCore.Http;
 
 namespace FlyMQ.Cli.Tests;
 
-/// <summary>A proxy before the shared broker that lacks the routes which release 6035b765 lacks.</summary>
+/// <summary>A proxy before the shared broker that notes logins, and can lose requests.</summary>
 /// <remarks>Like nginx, it refuses a request whose first line has more than 8 KiB.</remarks>
-public sealed class EarlierBroker : IAsyncDisposable
+public sealed class BrokerProxy : IAsyncDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly WebApplication _app;
 
-    private EarlierBroker(SharedBroker broker)
+    private BrokerProxy(SharedBroker broker)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -26,17 +26,14 @@ public sealed class EarlierBroker : IAsyncDisposable
     /// <summary>Each request's <c>user:password</c>.</summary>
     public ConcurrentQueue<string> Logins { get; } = new();
 
-    /// <summary>Makes it a plain proxy.</summary>
-    public bool HasAllRoutes { get; set; }
-
     /// <summary>It passes on so many requests more, and then answers 502.</summary>
     public int RequestsLeft { get; set; } = int.MaxValue;
 
-    public static async Task<EarlierBroker> StartAsync(SharedBroker broker)
+    public static async Task<BrokerProxy> StartAsync(SharedBroker broker)
     {
-        var earlier = new EarlierBroker(broker);
-        await earlier._app.StartAsync();
-        return earlier;
+        var proxy = new BrokerProxy(broker);
+        await proxy._app.StartAsync();
+        return proxy;
     }
 
     public Task<CliRun> TryAsync(string line, string input = "") =>
@@ -61,10 +58,9 @@ public sealed class EarlierBroker : IAsyncDisposable
 
         var (asked, login) = (context.Request, context.Request.Headers.Authorization.ToString());
         Logins.Enqueue(Encoding.UTF8.GetString(Convert.FromBase64String(login["Basic ".Length..])));
-        var isNew = !HasAllRoutes && asked.Path.Value!.Split('/')[^1] is "batches" or "open-transactions";
         using var request = new HttpRequestMessage(
             HttpMethod.Parse(asked.Method),
-            $"{target}{asked.Path}{(isNew ? "-unknown" : "")}{asked.QueryString}"
+            $"{target}{asked.Path}{asked.QueryString}"
         );
         request.Headers.Add("Authorization", login);
         if (asked.ContentLength > 0)
