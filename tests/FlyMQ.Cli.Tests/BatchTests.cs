@@ -73,11 +73,19 @@ public sealed class BatchTests(SharedBroker broker)
         string[] keys = ["anna", "ben", "carl", "dora", "anna"];
         await Task.WhenAll(broker.CreateAsync("as-batches", 7), broker.CreateAsync("as-json", 7));
         using var http = new HttpClient();
-        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{SharedBroker.Password}")));
+        http.DefaultRequestHeaders.Authorization = new(
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{SharedBroker.Password}"))
+        );
 
-        await broker.RunAsync("produce as-batches --key-separator :", string.Join('\n', keys.Select((key, i) => $"{key}:{i}")));
+        await broker.RunAsync(
+            "produce as-batches --key-separator :",
+            string.Join('\n', keys.Select((key, i) => $"{key}:{i}"))
+        );
         var records = keys.Select((key, i) => new { key, value = $"{i}" });
-        (await http.PostAsJsonAsync($"{broker.Url}/api/v1/topics/as-json/records", new { records })).EnsureSuccessStatusCode();
+        (
+            await http.PostAsJsonAsync($"{broker.Url}/api/v1/topics/as-json/records", new { records })
+        ).EnsureSuccessStatusCode();
 
         Assert.Equal(5, Stored("as-json").Count());
         Assert.Equal(Stored("as-json"), Stored("as-batches"));

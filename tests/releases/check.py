@@ -27,6 +27,8 @@ from wire import DEADLINE_SECONDS, batch_of
 
 HERE = Path(__file__).resolve().parent
 PASSWORD = "given at the upgrade"
+# Each of these has its step in docs/operations.md.
+WITHDRAWN = {"key security.allow_plaintext_beyond_loopback false"}
 ADMIN = ["user admin sha256 4096", "user admin sha512 4096"]
 
 
@@ -38,6 +40,7 @@ def same(expected: list[str], found: list[str], when: str) -> None:
 def check_surface(program: Path, cli: Path, scratch: Path) -> None:
     released = {entry for file in HERE.glob("*/surface.txt") for entry in file.read_text().splitlines()}
     assert released, "there is no list"
+    released -= WITHDRAWN
     if os.environ.get("FLYMQ_LONG") != "1":
         # Each command costs a process, so a short run leaves out most that are inside a group.
         released = {entry for entry in released if not re.match(r"(command|flag) flymq-cli (?!audit)\w+ \w", entry)}

@@ -26,9 +26,6 @@ internal abstract class OptionKey(string section, string name, string about)
     /// <summary>Belongs to something that is not built yet: accepted, so that a file can be prepared for it, with a warning.</summary>
     public bool NotThereYet { get; init; }
 
-    /// <summary>The key that this one is an earlier name of. Setting this one sets that one, with a warning.</summary>
-    public OptionKey? Successor { get; init; }
-
     /// <summary>Names a file or a folder. The key's name says so.</summary>
     public bool IsPath => Name.EndsWith("_file", StringComparison.Ordinal) || Name.EndsWith("_dir", StringComparison.Ordinal);
 
@@ -101,14 +98,6 @@ internal sealed class OptionSection(string name, string about)
         string name, OptionType<T> type, T @default, string about, string? kafka = null, bool dynamic = false, bool notThereYet = false, bool secret = false)
     {
         var key = new OptionKey<T>(Name, name, type, @default, about) { KafkaName = kafka, Dynamic = dynamic, NotThereYet = notThereYet, Secret = secret };
-        _keys.Add(key);
-        return key;
-    }
-
-    /// <summary>Declares an earlier name of <paramref name="successor"/>. A released name works for ever.</summary>
-    public OptionKey<T> Renamed<T>(string name, OptionType<T> type, OptionKey<T> successor)
-    {
-        var key = new OptionKey<T>(Name, name, type, successor.Default, $"An earlier name of {successor.Name}. It works, with a warning.") { Successor = successor };
         _keys.Add(key);
         return key;
     }

@@ -31,10 +31,10 @@ internal static class OptionsLoader
         var settings = new List<OptionSetting>();
 
         surroundings ??= Surroundings.None;
-        AddSource(source => file?.Read(source, problems));
+        file?.Read(settings, problems);
         var placesInFile = settings.Select(s => s.Source).ToHashSet();
-        AddSource(source => ReadEnvironment(environment, source, warnings));
-        AddSource(source => ReadFlags(flags, source, problems));
+        ReadEnvironment(environment, settings, warnings);
+        ReadFlags(flags, settings, problems);
         // Weaker than all of ours.
         settings.InsertRange(0, OtelVariables.Read(environment, settings, warnings));
         settings.InsertRange(
@@ -80,11 +80,6 @@ internal static class OptionsLoader
             warnings.Add($"{setting.Key.Name} ({setting.Source}) has no effect yet.");
         }
 
-        foreach (var setting in holds.Values.Where(s => s.Key.Successor is not null))
-        {
-            warnings.Add($"{setting.Key.Name} ({setting.Source}) is now called {setting.Key.Successor}. Both names work.");
-        }
-
         // A configuration from before there was an admin API or a registry may use their ports for something else.
         foreach (var (name, enabled, listen) in new[] { ("admin API", AdminKeys.Enabled, AdminKeys.Listen), ("schema registry", SchemaKeys.Enabled, SchemaKeys.Listen) })
         {
@@ -121,14 +116,6 @@ internal static class OptionsLoader
                 ? OptionRules.OtherUserOfPort(new(values.Where(v => holds.TryGetValue(v.Key, out var s) && placesInFile.Contains(s.Source)).ToDictionary()), SchemaKeys.Listen) is null
                 : setting.Source.StartsWith("environment", StringComparison.Ordinal));
 
-        // Within one source, a key's present name beats an earlier one.
-        void AddSource(Action<List<OptionSetting>> read)
-        {
-            var source = new List<OptionSetting>();
-            read(source);
-            settings.AddRange(source.OrderBy(s => s.Key.Successor is null));
-        }
-
         // Once, so that the rules judge the addresses that are bound.
         ListenAddress Resolved(ListenAddress address, OptionSetting setting)
         {
@@ -153,10 +140,6 @@ internal static class OptionsLoader
                         named.Select(l => KeyValuePair.Create(l.Key, Resolved(l.Value, setting))), StringComparer.OrdinalIgnoreCase),
                     _ => value,
                 };
-                if (setting.Key.Successor is { } successor)
-                {
-                    Take(setting with { Key = successor });
-                }
             }
             else
             {

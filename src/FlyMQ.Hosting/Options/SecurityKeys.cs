@@ -31,8 +31,6 @@ internal static class SecurityKeys
         "allow_anonymous", OptionTypes.Boolean, false,
         "Lets a listener without authentication bind an address that other machines can reach. Everybody who reaches it can read, write and delete everything.");
 
-    public static readonly OptionKey<bool> AllowPlaintextBeyondLoopback = Section.Renamed("allow_plaintext_beyond_loopback", OptionTypes.Boolean, AllowAnonymous);
-
     public static readonly OptionKey<bool> AllowAnonymousMonitoring = Section.Key(
         "allow_anonymous_monitoring", OptionTypes.Boolean, false,
         "Lets other machines read metrics and health checks, and opens no listener of clients. Those pages name topics, groups and clients. Health checks start without it, with a warning.");

@@ -235,7 +235,7 @@ public sealed class OptionReachTests
     public void Every_option_reaches_the_records_that_the_layers_take()
     {
         // OptionRules reads the permission for anonymous clients. No layer takes it.
-        foreach (var key in OptionKeys.All.Where(k => !k.NotThereYet && (k.Successor ?? k) != SecurityKeys.AllowAnonymous))
+        foreach (var key in OptionKeys.All.Where(k => !k.NotThereYet && k != SecurityKeys.AllowAnonymous))
         {
             var value = Another(key);
             Assert.NotEqual(key.DefaultText, value);

@@ -202,21 +202,6 @@ public sealed class WrittenSettingsTests
         );
     }
 
-    [Fact]
-    public void Within_one_source_the_present_name_of_a_key_beats_its_earlier_one()
-    {
-        const string Present = "security.allow_anonymous";
-        const string Earlier = "security.allow_plaintext_beyond_loopback";
-        (string, string)[] variables =
-        [
-            (OptionKeys.Find(Present)!.EnvironmentName, "false"),
-            (OptionKeys.Find(Earlier)!.EnvironmentName, "true"),
-        ];
-        Assert.Equal("false", TextOf(Load($$"""{ "{{Present}}": false, "{{Earlier}}": true }"""), Present));
-        Assert.Equal("false", TextOf(Load(null, variables), Present));
-        Assert.Equal("false", TextOf(Load(null, null, (Present, "false"), (Earlier, "true")), Present));
-    }
-
     [Theory]
     [InlineData("127.0.1.1", true)]
     [InlineData("192.0.2.7", false)]

@@ -14,23 +14,10 @@ public sealed class ReleasedSettingsTests
         """;
 
     [Fact]
-    public void The_earlier_name_of_allow_anonymous_works_and_names_its_successor()
-    {
-        var loaded = Load(OpenListener);
-        Assert.Empty(loaded.Problems);
-        Assert.True(Assert.Single(loaded.Options!.Listeners).IsAnonymous);
-        Assert.Equal(
-            "security.allow_plaintext_beyond_loopback (flymq.json:4:17) is now called security.allow_anonymous. "
-                + "Both names work.",
-            Assert.Single(loaded.Warnings)
+    public void The_earlier_name_of_allow_anonymous_is_refused() =>
+        Assert.Contains(Load(OpenListener).Problems, problem =>
+            $"{problem}".Contains("allow_plaintext_beyond_loopback")
         );
-    }
-
-    [Theory]
-    [InlineData("security.allow_anonymous")]
-    [InlineData("security.allow_plaintext_beyond_loopback")]
-    public void A_flag_of_either_name_beats_the_file(string flag) =>
-        Assert.Contains("without authentication", Problem(OpenListener, (flag, "false")), StringComparison.Ordinal);
 
     [Fact]
     public void A_retention_of_zero_and_many_partitions_for_offsets_reach_the_broker()
