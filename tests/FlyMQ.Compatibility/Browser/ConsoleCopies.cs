@@ -32,6 +32,7 @@ public sealed class ConsoleCopies
             IntegerKeyAsync,
             SchemaHeaderAsync,
             OtherTopicAsync,
+            PartitionOfOtherTopicAsync,
             IgnoredRulesAsync,
             LostAnswerAsync
         );
@@ -112,6 +113,24 @@ public sealed class ConsoleCopies
             await topic.FillAsync("plain");
             await tab.SubmitDialogAsync();
             Assert.Equal("""{"n": 1}"""u8.ToArray(), Assert.Single(kafka.Read("plain")).Value);
+        }
+
+        async Task PartitionOfOtherTopicAsync()
+        {
+            await kafka.CreateAsync("wide", 4);
+            var partition = tab.Dialog.Locator("[name=partition]");
+            List<string> kept = [];
+            foreach (var (chosen, next) in new[] { ("", "wide"), ("crc32", "wide"), ("1", "wide"), ("1", "plain") })
+            {
+                await OpenProduceAsync("notes", "");
+                await partition.SelectOptionAsync(chosen);
+                await topic.FillAsync(next);
+                await topic.BlurAsync();
+                await Expect(tab.Dialog.Locator("[name=value_subject]")).ToHaveValueAsync($"{next}-value");
+                kept.Add(await partition.InputValueAsync());
+            }
+
+            Assert.Equal(["", "crc32", "1", ""], kept);
         }
 
         async Task IgnoredRulesAsync()

@@ -72,7 +72,11 @@ export async function openProduce(topic, original = { key: null, value: '', head
       // A copy keeps the schema of its bytes.
       const encodings = await Promise.all(PARTS.map((part) => (isCopy ? null : firstEncoding(part, name, original))));
       if (followed.name !== name) return found;
-      fill(partition, [...select('', partitionsOf(found), partition.value).options]);
+      const fresh = select('', partitionsOf(found), partition.value);
+      // Options that move to another list leave the last one selected.
+      const chosen = fresh.value;
+      fill(partition, [...fresh.options]);
+      partition.value = chosen;
       PARTS.forEach((part, i) => original[`${part}_json`] || schemas[part].suggest(name, encodings[i]));
       return found;
     } catch (error) {
