@@ -276,6 +276,8 @@ public sealed class WholeTransactionsTests : IDisposable
         (await lost.CliAsync($"mirror create copy --from 127.0.0.1:{source.Port}")).Succeeded();
         await lost.UntilLedAsync("orders");
         await TieredNode.UntilAsync(() => lost.Tiers.Logs()[0].Partition.View.HighWatermark.Value == 2, "the copy");
+        // A backup of a copy ends at the mirror's savepoint.
+        await TieredNode.UntilAsync(() => lost.Image.Topics["orders"].Mirror!.Savepoint?[0].End == 2, "the savepoint");
         (await lost.CliAsync("backup now")).Succeeded();
         var before = await lost.MomentAsync();
         await writer.SendAsync("orders", "credit");
