@@ -36,6 +36,7 @@ using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Files;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -183,6 +184,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     internal MirrorChecks MirrorChecks { get; } = new();
 
     internal SchemaCopies SchemaCopies { get; } = new();
+
+    /// <summary>Gives the rules that wait for a promotion, for the mirror of the cluster with this id. It is set before the start.</summary>
+    internal Func<string, CancellationToken, Task<List<AclRule>>> WaitingAcls { get; set; } = static (_, _) => Task.FromResult<List<AclRule>>([]);
 
     /// <summary>Null until the cluster tiers a topic.</summary>
     internal TierServices? Tiering => _tiering;
@@ -491,7 +495,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeTransactionsHandler(_transactions.Coordinator))
             .Add(new ListTransactionsHandler(_transactions.Coordinator, parts.Time))
             .Add(new ApiVersionsHandler(apis, parts.Metadata, parts.NodeId))
-            .Add(NamingLeaders(new SchemaTellingHandler(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate), parts.Metadata, parts.Time)))
+            .Add(NamingLeaders(new SchemaTellingHandler(new CopyTellingHandler(new MetadataHandler(parts.Metadata, _local.Leaders, creation, () => parts.Topics.AutoCreate), parts.Metadata), parts.Metadata, parts.Time)))
             .Add(NamingLeaders(new FindCoordinatorHandler(parts.Metadata, _groups, _transactions.Coordinator, creation, parts.NodeId)))
             .Add(new JoinGroupHandler(_groups))
             .Add(Assigning(new SyncGroupHandler(_groups), static answer => answer.ErrorCode == ErrorCode.None))
@@ -536,7 +540,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             .Add(new DescribeLogDirsHandler(_partitions, new DataFolderSpace(parts.DataDir), () => Cordons.Has(parts.Metadata.Image, parts.NodeId)))
             .Add(new OffsetForLeaderEpochHandler(_partitions, parts.Metadata))
             .Add(new DescribeProducersHandler(_partitions, parts.Metadata))
-            .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null))
+            .Add(new DescribeAclsHandler(parts.Metadata, parts.Authorizer is not null, (asker, aborted) => WaitingAcls(asker, aborted)))
             .Add(Changing(new CreateAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, Guid.NewGuid) { MaxBytes = parts.Work.AclBytes }))
             .Add(Changing(new DeleteAclsHandler(parts.Metadata, aclChanges, parts.Authorizer, parts.Work, Guid.NewGuid)))
             .Add(new SaslHandshakeHandler())

@@ -13,7 +13,7 @@ namespace FlyMQ.Admin.Mirrors;
 internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror, ClusterImage image, Findings findings)
 {
     /// <summary>More do not fit into <see cref="AclLimits.Bytes"/>.</summary>
-    private const int MaxRules = 100_000;
+    public const int MaxRules = 100_000;
 
     /// <summary>The source's rules that can be copied.</summary>
     public IReadOnlyCollection<AclRule> SourceAcls { get; private set; } = [];
@@ -114,7 +114,7 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
         {
             LacksAcls = true;
             await findings.TryAsync(async () =>
-                await CompareAclsAsync(await source.AclsAsync(cancellation), coming, cancellation)
+                await CompareAclsAsync(await source.AclsAsync(image.ClusterIdText, cancellation), coming, cancellation)
             );
         }
 

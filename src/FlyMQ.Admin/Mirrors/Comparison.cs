@@ -16,6 +16,9 @@ internal sealed class Comparison
 
     public AccessComparison Access { get; }
 
+    /// <summary>Whether anything of the source would be taken.</summary>
+    public bool HasChanges => !Access.IsEmpty || Topics.New.Count + Topics.Grown.Count + Topics.Configured.Count > 0;
+
     /// <summary>The topics, rules, users and quotas that were read, as a measure of the work.</summary>
     public int Size { get; private init; }
 

@@ -35,7 +35,8 @@ internal sealed class Findings
     /// <summary>Whether an exception is the source's fault or the network's.</summary>
     public static bool IsOfSource(Exception error) => error is IOException or RefusedException;
 
-    public void Problem(string reason, string summary, string? topic = null) => Add(_problems, reason, summary, topic);
+    public void Problem(string reason, string summary, string? topic = null, string? group = null) =>
+        Add(_problems, new(reason, summary, topic, group));
 
     public void Problem(Exception ofSource) =>
         Problem(
@@ -48,13 +49,14 @@ internal sealed class Findings
             ofSource.Message
         );
 
-    public void Note(string reason, string summary, string? topic = null) => Add(_notes, reason, summary, topic);
+    public void Note(string reason, string summary, string? topic = null, string? group = null) =>
+        Add(_notes, new(reason, summary, topic, group));
 
     public void AddRange(IEnumerable<MirrorFinding> problems, IEnumerable<MirrorFinding> notes)
     {
         foreach (var (list, finding) in problems.Select(p => (_problems, p)).Concat(notes.Select(n => (_notes, n))))
         {
-            Add(list, finding.Reason, finding.Summary, finding.Topic);
+            Add(list, finding);
         }
     }
 
@@ -74,10 +76,11 @@ internal sealed class Findings
         }
     }
 
-    private void Add(List<MirrorFinding> list, string reason, string summary, string? topic)
+    private void Add(List<MirrorFinding> list, MirrorFinding finding)
     {
+        var (reason, summary, _, _) = finding;
         var text = string.Concat(summary.Take(MaxLength).Select(c => char.IsControl(c) ? ' ' : c));
-        var finding = new MirrorFinding(reason, text, topic);
+        finding = finding with { Summary = text };
 
         // A step that is repeated finds the same again.
         if (list.Contains(finding))

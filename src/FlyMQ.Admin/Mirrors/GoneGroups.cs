@@ -16,8 +16,9 @@ internal sealed class GoneGroups(AdminCluster cluster, string mirror, Cancellati
     private long? _lookedAt;
 
     /// <summary>Takes each reading of the source. It looks at the groups here as often as offsets expire.</summary>
+    /// <param name="isSound">See <see cref="SourceHistory"/>.</param>
     /// <param name="findings">A round with a problem may have missed groups.</param>
-    public async Task DropAsync(List<SourceGroup> read, OffsetCopy copy, Findings findings)
+    public async Task DropAsync(List<SourceGroup> read, OffsetCopy copy, Func<Task<bool>> isSound, Findings findings)
     {
         var (parts, time) = (cluster.Backend.Parts, cluster.Backend.Parts.Time);
         var there = read.Where(group => group.Offsets.Count > 0).Select(group => group.Id).ToHashSet();
@@ -49,7 +50,8 @@ internal sealed class GoneGroups(AdminCluster cluster, string mirror, Cancellati
             )
             .ToDictionary(topics => topics.Key, topics => _missingSince.GetValueOrDefault(topics.Key, now));
         var waitMs = Math.Min(LongestWaitMs, parts.Groups.Groups.OffsetsRetentionMs);
-        await copy.DropAsync(_missingSince.Where(since => MsSince(since.Value) > waitMs).Select(since => since.Key));
+        List<string> gone = [.. _missingSince.Where(since => MsSince(since.Value) > waitMs).Select(since => since.Key)];
+        await (gone.Count > 0 && await isSound() ? copy.DropAsync(gone) : Task.CompletedTask);
 
         double MsSince(long timestamp) => time.GetElapsedTime(timestamp).TotalMilliseconds;
     }

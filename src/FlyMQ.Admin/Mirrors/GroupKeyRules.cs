@@ -40,7 +40,8 @@ internal sealed class GroupKeyRules(
                 {
                     findings.Note(
                         "group_key_changed_here",
-                        $"{key} of the group {group.Id} was changed here, and stays. The source has {value ?? "none"}."
+                        $"{key} of the group {group.Id} was changed here, and stays. The source has {value ?? "none"}.",
+                        group: group.Id
                     );
                 }
 
@@ -86,7 +87,7 @@ internal sealed class GroupKeyRules(
 
             if ((key is null ? "FlyMQ has no such key." : key.Problem(value)) is { } problem)
             {
-                findings.Note(LeftOut, $"{name} of the group {group.Id} is not copied. {problem}");
+                findings.Note(LeftOut, $"{name} of the group {group.Id} is not copied. {problem}", group: group.Id);
                 continue;
             }
 
@@ -101,7 +102,7 @@ internal sealed class GroupKeyRules(
             { } beyond
         )
         {
-            findings.Note(LeftOut, $"The group {group.Id} is held to this cluster's limits. {beyond}");
+            findings.Note(LeftOut, $"The group {group.Id} is held to this cluster's limits. {beyond}", group: group.Id);
         }
 
         // A source may name a user only for a topic whose records it decides anyway. That user needs the rights here.
@@ -136,7 +137,12 @@ internal sealed class GroupKeyRules(
             : null;
         if (advice is not null)
         {
-            findings.Note("dead_letters_wait", $"The dead letters of the group {group} would wait. {advice}");
+            findings.Note(
+                "dead_letters_wait",
+                $"The dead letters of the group {group} would wait. {advice}",
+                topic,
+                group
+            );
         }
     }
 }

@@ -53,7 +53,11 @@ internal sealed class MirrorChanges(
         );
         await CopyUsersAsync(comparison.Access.Users);
         await CopyQuotasAsync(comparison.Access);
-        foreach (var topic in comparison.Topics.Recreated)
+    }
+
+    public async Task StopRecreatedAsync(TopicChanges changes)
+    {
+        foreach (var topic in changes.Recreated)
         {
             await StopAsync(topic);
         }

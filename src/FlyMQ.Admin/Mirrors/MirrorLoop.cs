@@ -161,11 +161,16 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
 
         var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
         var changes = new MirrorChanges(cluster.Backend, mirror, findings, stopping);
-        await changes.MakeAsync(comparison);
+        var mayTake = !comparison.HasChanges || await IsSoundAsync(mirror, findings);
+        await (mayTake ? changes.MakeAsync(comparison) : Task.CompletedTask);
+        await changes.StopRecreatedAsync(comparison.Topics);
         var partitions = source.Topics.Values.Sum(topic => (long)topic.Partitions.Count);
         var pauseMs = (partitions * MsOfPartition) + ((long)comparison.Size * MsOfTopic);
         return (int)Math.Clamp(pauseMs, changes.HasFailed ? FailureMs : 0, LongestComparisonMs);
     }
+
+    private Task<bool> IsSoundAsync(MirrorImage mirror, Findings findings) =>
+        SourceHistory.IsSoundAsync(cluster, _source, mirror, findings, stopping);
 
     private async Task<int> CopySchemasAsync(SchemaFollower follower, Findings findings)
     {
@@ -197,8 +202,13 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         _hold ??= new(cluster, stopping);
         var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
         _comparison = _hold.HasMetNewPartitions ? _comparison with { PauseMs = 0 } : _comparison;
-        await copy.WriteAsync(released ?? groups, areHeld: released is null);
-        await (_gone ??= new(cluster, name, stopping)).DropAsync(groups, copy, findings);
+        if ((groups.Count == 0 && released is null or []) || await IsSoundAsync(mirror, findings))
+        {
+            await copy.WriteAsync(released ?? groups, areHeld: released is null);
+        }
+
+        _gone ??= new(cluster, name, stopping);
+        await _gone.DropAsync(groups, copy, () => IsSoundAsync(mirror, findings), findings);
         _groups = [.. groups.Select(group => group.Id)];
         _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
         var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);

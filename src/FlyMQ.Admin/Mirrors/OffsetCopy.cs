@@ -56,7 +56,11 @@ internal sealed class OffsetCopy(
                 if (group.IsShareGroup || group.Keys?.Count > 0)
                 {
                     var what = group.IsShareGroup ? "share group" : "keys of the group";
-                    findings.Note("share_group", $"The mirror does not copy the {what} {group.Id}. {lacking}");
+                    findings.Note(
+                        "share_group",
+                        $"The mirror does not copy the {what} {group.Id}. {lacking}",
+                        group: group.Id
+                    );
                 }
 
                 continue;
@@ -67,7 +71,8 @@ internal sealed class OffsetCopy(
                 findings.Note(
                     "share_group",
                     $"The source tells only the first unfinished job of the share group {group.Id} in each partition. "
-                        + "All later ones run here, also those that it has finished."
+                        + "All later ones run here, also those that it has finished.",
+                    group: group.Id
                 );
             }
 
@@ -175,12 +180,18 @@ internal sealed class OffsetCopy(
             findings.Problem(
                 Findings.MembersInTheWay,
                 $"The group {group} has members here, so it lacks the source's position in partition {missed.Partition} of {missed.Topic}. "
-                    + "Stop them. One that has died leaves after its session's timeout."
+                    + "Stop them. One that has died leaves after its session's timeout.",
+                missed.Topic,
+                group
             );
         }
         else if (error == ErrorCode.NonEmptyGroup)
         {
-            findings.Note("group_has_members", $"The group {group} has members here, so its offsets do not follow.");
+            findings.Note(
+                "group_has_members",
+                $"The group {group} has members here, so its offsets do not follow.",
+                group: group
+            );
         }
         else if (error != ErrorCode.None || ahead.Exists(offset => offset.IsMirrored))
         {
@@ -197,7 +208,8 @@ internal sealed class OffsetCopy(
                 error is ErrorCode.None or ErrorCode.FencedStateEpoch || error.IsRetriable()
                     ? Findings.Busy
                     : "offsets_refused",
-                $"The offsets of the group {group} are not all stored. {reason}"
+                $"The offsets of the group {group} are not all stored. {reason}",
+                group: group
             );
         }
         else if (isShareGroup && ahead is [var changed, ..])
@@ -206,7 +218,8 @@ internal sealed class OffsetCopy(
                 "group_changed_here",
                 $"The share group {group} was used or changed here, as in partition {changed.Partition} of {changed.Topic}. "
                     + "There it no longer follows the source, unless you delete it here.",
-                changed.Topic
+                changed.Topic,
+                group
             );
         }
         else if (ahead is [var first, ..])
@@ -215,7 +228,8 @@ internal sealed class OffsetCopy(
                 "group_ahead",
                 $"The group {group} has committed other offsets here than at the source, such as {first.Offset} of "
                     + $"partition {first.Partition} of {first.Topic}. It goes on from there, unless you delete it here.",
-                first.Topic
+                first.Topic,
+                group
             );
         }
     }

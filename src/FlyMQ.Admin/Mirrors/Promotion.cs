@@ -92,6 +92,8 @@ internal sealed class Promotion
     private static ApiException Refused(string reason) =>
         ApiException.Of(ErrorCode.PolicyViolation, "", $"{reason} A forced promotion goes on without what is missing.");
 
+    private ApiException Refused(MirrorFinding problem) => Refused(new MirrorView(_call).TextOf(problem));
+
     /// <returns>Why the request has to be repeated.</returns>
     private async Task<List<MirrorFinding>> ProposeAsync()
     {
@@ -126,11 +128,14 @@ internal sealed class Promotion
         }
     }
 
-    private PromotedTopic EndsOf(TopicImage topic) =>
-        new(
-            topic.Mirror!.SourceTopicId,
-            [.. Enumerable.Range(0, topic.Partitions.Length).Select(p => _copied?.Of(topic.Name, p)?.Copied ?? -1)]
-        );
+    private PromotedTopic EndsOf(TopicImage topic)
+    {
+        var led = Enumerable.Range(0, topic.Partitions.Length).Select(p => _copied?.Of(topic.Name, p)).ToList();
+        return new(topic.Mirror!.SourceTopicId, [.. led.Select(p => p?.Copied ?? -1)])
+        {
+            Stable = [.. led.Select(p => p?.Stable ?? -1)],
+        };
+    }
 
     private async Task<List<MirrorFinding>> ForceAsync()
     {
@@ -175,7 +180,7 @@ internal sealed class Promotion
 
         var problems = findings.Problems.Where(IsAboutThese).ToList();
         return problems.Find(problem => !Findings.MayPass(problem)) is { } lasting
-            ? throw Refused(lasting.Summary)
+            ? throw Refused(lasting)
             : [.. waiting, .. problems.Distinct()];
     }
 
@@ -208,6 +213,11 @@ internal sealed class Promotion
         var behind = PromotionRules.WaitingFor(_topics, before, new(await EndsAsync(), groups), copied);
         behind.AddRange(PromotionRules.WaitingForOutput(output, copied));
         behind.AddRange(PromotionRules.WaitingForProof(await source.SavepointsAsync(_topics, aborted)));
+        if (await SourceHistory.DoubtAsync(Cluster, source, _mirror, aborted) is { } doubt && !Findings.MayPass(doubt))
+        {
+            behind.Add(doubt.Reason == SourceHistory.WentBack ? throw Refused(doubt) : doubt);
+        }
+
         await (_call.DryRun || behind.Count > 0 ? Task.CompletedTask : offsets.WriteAsync(groups));
         await source.RefreshAsync(aborted);
         var pending = await PendingAsync(source, findings);
@@ -277,16 +287,12 @@ internal sealed class Promotion
 
     private void WarnOfGroups(List<SourceGroup> groups, Findings ofOffsets)
     {
-        foreach (var note in ofOffsets.Notes)
-        {
-            _warnings.Note(note.Reason, note.Summary, note.Topic);
-        }
-
+        _warnings.AddRange([], ofOffsets.Notes);
         foreach (var group in groups.Where(group => group.HasMembers))
         {
             var summary =
                 $"The group {group.Id} still has members at the source. What they commit now does not follow.";
-            _warnings.Note("group_runs_at_source", summary);
+            _warnings.Note("group_runs_at_source", summary, group: group.Id);
         }
     }
 

@@ -57,13 +57,13 @@ internal static class PromotionRules
         var earlier = before.Groups.ToDictionary(group => group.Id, group => group.Offsets);
         foreach (var group in after.Groups.Where(g => !g.Offsets.SequenceEqual(earlier.GetValueOrDefault(g.Id, []))))
         {
-            findings.Problem("group_moves", $"The group {group.Id} still commits at the source.");
+            findings.Problem("group_moves", $"The group {group.Id} still commits at the source.", group: group.Id);
         }
 
         // A group that changes its coordinator may be listed by neither.
         foreach (var id in earlier.Keys.Except(after.Groups.Select(group => group.Id)))
         {
-            findings.Problem("group_moves", $"The source has just stopped listing the group {id}.");
+            findings.Problem("group_moves", $"The source has just stopped listing the group {id}.", group: id);
         }
 
         return [.. findings.Problems];

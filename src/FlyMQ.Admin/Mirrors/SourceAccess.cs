@@ -14,7 +14,13 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>Reads the access rules, quotas and users of a source, with requests that Kafka 2.8 knows.</summary>
 internal static class SourceAccess
 {
-    public static async Task<List<AclRule>> AclsAsync(this SourceCluster source, CancellationToken cancellation)
+    /// <summary>A FlyMQ also tells its <see cref="WaitingAcls"/>.</summary>
+    /// <param name="asker">The id of this cluster.</param>
+    public static async Task<List<AclRule>> AclsAsync(
+        this SourceCluster source,
+        string asker,
+        CancellationToken cancellation
+    )
     {
         var request = new DescribeAclsRequest
         {
@@ -25,6 +31,7 @@ internal static class SourceAccess
             ResourceNameFilter = null,
             PrincipalFilter = null,
             HostFilter = null,
+            Asker = asker,
         };
         var answer = await source.AskAnyAsync(request, cancellation);
         if (answer.ErrorCode == ErrorCode.SecurityDisabled)

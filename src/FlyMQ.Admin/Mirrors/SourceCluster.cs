@@ -54,11 +54,15 @@ internal sealed class SourceCluster : IDisposable
     /// <summary>The topics that the mirror's user may describe, as of the last <see cref="RefreshAsync"/>.</summary>
     public Dictionary<string, ListedTopic> Topics { get; private set; } = [];
 
+    /// <summary>Those that a FlyMQ mirrors from the cluster that the last <see cref="RefreshAsync"/> has named.</summary>
+    public IReadOnlyList<string> Copies { get; private set; } = [];
+
     public IReadOnlyCollection<int> Brokers => _brokers.Keys;
 
     /// <summary>Reads the brokers and topics again. Call it before anything else.</summary>
     /// <param name="withRights">Also asks what the user may do with each topic.</param>
-    public async Task RefreshAsync(CancellationToken cancellation, bool withRights = false)
+    /// <param name="copiesOf">A cluster's id, to ask for <see cref="Copies"/>.</param>
+    public async Task RefreshAsync(CancellationToken cancellation, bool withRights = false, string copiesOf = "")
     {
         var request = new MetadataRequest
         {
@@ -66,6 +70,7 @@ internal sealed class SourceCluster : IDisposable
             AllowAutoTopicCreation = false,
             IncludeTopicAuthorizedOperations = withRights,
             IncludeOriginIds = true,
+            CopiesOf = copiesOf,
         };
         var answer = await _bootstrap
             .MetadataAsync(request, elsewhere: ++_refreshes % RefreshesOfBroker == 0, cancellation)
@@ -85,6 +90,7 @@ internal sealed class SourceCluster : IDisposable
         }
 
         Topics = answer.Topics.Where(t => t.Name is not null).DistinctBy(t => t.Name).ToDictionary(t => t.Name!);
+        Copies = answer.Copies;
         _brokers = answer
             .Brokers.DistinctBy(b => b.NodeId)
             .ToDictionary(b => b.NodeId, b => new BrokerAddress(b.Host, b.Port));

@@ -68,7 +68,8 @@ internal static class SourceGroups
         {
             findings.Problem(
                 Findings.MissingRight,
-                $"The mirror's user needs Describe on the group {group}. Or take it out of the mirror's pattern of groups."
+                $"The mirror's user needs Describe on the group {group}. Or take it out of the mirror's pattern of groups.",
+                group: group
             );
         }
 
@@ -111,12 +112,12 @@ internal static class SourceGroups
                 }
                 else if (all[id].IsShareGroup)
                 {
-                    findings.Problem(Findings.MissingRight, summary);
+                    findings.Problem(Findings.MissingRight, summary, group: id);
                 }
                 else if (configured?.Contains(id) != false)
                 {
                     // Its members work without them.
-                    findings.Note(GroupKeyRules.LeftOut, summary);
+                    findings.Note(GroupKeyRules.LeftOut, summary, group: id);
                 }
             }
         }

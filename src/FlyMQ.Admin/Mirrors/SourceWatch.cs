@@ -1,17 +1,18 @@
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Metadata.Patterns;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
-using FlyMQ.Records;
 
 namespace FlyMQ.Admin.Mirrors;
 
 /// <summary>
-/// Counts the records that a source has beyond the ends at which its topics were promoted, while this node is the
-/// controller and until the mirror is deleted. Touched by its own task only.
+/// Counts the records that a source has and the promoted topics lack, also in topics that it has created since. It runs while
+/// this node is the controller and until the mirror is deleted. Touched by its own task only.
 /// </summary>
 internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
 {
@@ -35,7 +36,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
             while (Parts.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
             {
                 await TickAsync(mirror);
-                var pauseMs = mirror.Promoted.Values.Sum(topic => (long)topic.Ends.Length) * MsOfPartition;
+                var pauseMs = (long)_partitions.Count * MsOfPartition;
                 var pause = TimeSpan.FromMilliseconds(
                     Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
                 );
@@ -102,26 +103,82 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
         );
     }
 
-    private async Task LookAsync(SourceCluster source, MirrorImage mirror)
+    /// <summary>The topics that no producer should write to, with what was copied of them.</summary>
+    private static Dictionary<string, PromotedTopic> Watched(
+        SourceCluster source,
+        MirrorImage mirror,
+        ClusterImage image
+    )
     {
-        await source.RefreshAsync(stopping);
-        var topics = mirror.Promoted.Where(t => source.Lists(t.Key, t.Value.SourceTopicId)).ToDictionary();
-        foreach (var gone in _partitions.Keys.Where(key => !topics.ContainsKey(key.Topic)).ToList())
+        var pattern = TextPattern.ForTopics(mirror.Settings.TopicPattern)!;
+        var sameSource = image.Mirrors.Values.Where(other => other.SourceClusterId == mirror.SourceClusterId).ToList();
+        Dictionary<string, PromotedTopic> topics = [];
+        foreach (var name in source.Topics.Keys.Except(source.Copies))
         {
-            _partitions.Remove(gone);
+            var promoted = mirror.Promoted.GetValueOrDefault(name);
+            if (promoted is not null && source.Lists(name, promoted.SourceTopicId))
+            {
+                topics[name] = promoted;
+            }
+            else if ((promoted is not null || IsNew(name)) && !IsCopiedAnew(name))
+            {
+                topics[name] = new(source.Topics[name].TopicId, []);
+            }
         }
 
+        return topics;
+
+        bool IsNew(string name) =>
+            mirror.IsPromoted
+            && !mirror.Ended.ContainsKey(name)
+            && !source.Topics[name].IsInternal
+            && !TopicRules.IsInternal(name)
+            && pattern.IsMatch(name);
+
+        bool IsCopiedAnew(string name) =>
+            sameSource.Exists(other =>
+                (
+                    image.TopicOrNull(name)?.Mirror is { } mark && mark.Mirror == other.Name
+                        ? mark.SourceTopicId
+                        : other.Promoted.GetValueOrDefault(name)?.SourceTopicId
+                )
+                    is { } copied
+                && source.Lists(name, copied)
+            );
+    }
+
+    private static Surplus SurplusOf(Surplus? known, PromotedTopic topic, int partition, long end)
+    {
+        if (known is null)
+        {
+            var copied = topic.Ends.ElementAtOrDefault(partition);
+            known =
+                copied < 0
+                    ? new(topic.SourceTopicId, end, end)
+                    : new(topic.SourceTopicId, topic.Stable.ElementAtOrDefault(partition), copied);
+        }
+
+        // Without ids, a topic that is created again shows as one that has shrunk.
+        known = known.TopicId == Guid.Empty && end < known.End ? new(Guid.Empty, 0, 0) : known;
+        known.End = end;
+        return known;
+    }
+
+    private async Task LookAsync(SourceCluster source, MirrorImage mirror)
+    {
+        await source.RefreshAsync(stopping, copiesOf: Parts.Metadata.Image.ClusterIdText);
+        var topics = Watched(source, mirror, Parts.Metadata.Image);
+        var gone = _partitions.Where(p => topics.GetValueOrDefault(p.Key.Topic)?.SourceTopicId != p.Value.TopicId);
+        gone.ToList().ForEach(partition => _partitions.Remove(partition.Key));
         var led = topics.Keys.Where(topic => source.Topics[topic].Partitions.TrueForAll(p => p.LeaderId >= 0));
         var ends = await source.OffsetsAsync(led, ListOffsetsTimestamp.Latest, stopping);
         foreach (var (key, end) in ends.Where(end => topics.ContainsKey(end.Key.Topic)))
         {
-            var copied = topics[key.Topic].Ends.ElementAtOrDefault(key.Partition);
-            var from = copied < 0 ? end : copied;
-            _partitions[key] = _partitions.GetValueOrDefault(key, new(from, from, 0)) with { End = end };
+            _partitions[key] = SurplusOf(_partitions.GetValueOrDefault(key), topics[key.Topic], key.Partition, end);
         }
 
         var unread = _partitions
-            .Keys.Where(key => ends.ContainsKey(key) && _partitions[key].ReadUpTo < _partitions[key].End)
+            .Keys.Where(key => ends.ContainsKey(key) && _partitions[key].Next is not null)
             .ToLookup(key =>
                 source.Topics[key.Topic].Partitions.Find(p => p.PartitionIndex == key.Partition)!.LeaderId
             );
@@ -135,7 +192,11 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
         foreach (var topic in answers.SelectMany(answer => answer.Responses))
         {
             var topicName = topic.Topic.Length > 0 ? topic.Topic : names[topic.TopicId].FirstOrDefault("");
-            topic.Partitions.ForEach(data => Count((topicName, data.PartitionIndex), data));
+            foreach (var data in topic.Partitions)
+            {
+                var batches = (data.Records as SequenceRecordsSource)?.Records.First ?? default;
+                _partitions.GetValueOrDefault((topicName, data.PartitionIndex))?.Take(batches);
+            }
         }
     }
 
@@ -147,7 +208,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
             Topics =
             [
                 .. partitions
-                    .OrderBy(key => _partitions[key].End - _partitions[key].ReadUpTo)
+                    .OrderBy(key => _partitions[key].End - _partitions[key].Next)
                     .GroupBy(key => key.Topic)
                     .Select(topic => new FetchRequest.FetchTopic
                     {
@@ -158,37 +219,11 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
                             .. topic.Select(key => new FetchRequest.FetchPartition
                             {
                                 Partition = key.Partition,
-                                FetchOffset = _partitions[key].ReadUpTo,
+                                FetchOffset = _partitions[key].Next!.Value,
                                 PartitionMaxBytes = BytesOfFetch,
                             }),
                         ],
                     }),
             ],
         };
-
-    private void Count((string, int) key, FetchResponse.PartitionData data)
-    {
-        var rest = (data.Records as SequenceRecordsSource)?.Records.First ?? default;
-        while (
-            _partitions.TryGetValue(key, out var known)
-            && RecordBatchHeader.TryRead(rest.Span, out var batch)
-            && batch.SizeInBytes >= RecordBatchHeader.Size
-            && batch.SizeInBytes <= rest.Length
-        )
-        {
-            var offsets = Math.Max(0, batch.NextOffset.Value - known.ReadUpTo);
-            _partitions[key] = known with
-            {
-                ReadUpTo = known.ReadUpTo + offsets,
-                Read = known.Read + (batch.IsControl ? 0 : Math.Clamp(batch.RecordCount, 0, offsets)),
-            };
-            rest = rest[batch.SizeInBytes..];
-        }
-    }
-
-    /// <summary>What a partition has beyond its copy. Each offset that is not read yet counts as a record.</summary>
-    private readonly record struct Surplus(long End, long ReadUpTo, long Read)
-    {
-        public long Records => Read + Math.Max(0, End - ReadUpTo);
-    }
 }

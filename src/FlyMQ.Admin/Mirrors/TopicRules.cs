@@ -72,7 +72,7 @@ internal sealed class TopicRules(ClusterImage image, MirrorImage mirror, ConfigR
     }
 
     // Kafka does not mark the topic of its tiered storage as internal.
-    private static bool IsInternal(string name) =>
+    public static bool IsInternal(string name) =>
         name is TopicNames.ConsumerOffsets or "__remote_log_metadata"
         || !TopicNames.IsValid(name)
         || InternalTopics.ProblemOfName(name) is not null;

@@ -18,6 +18,7 @@ internal sealed record MirrorNodeReport(IReadOnlyList<CopiedPartition> Partition
 /// <param name="Start">The first offset here. Earlier releases tell neither this nor what follows.</param>
 /// <param name="IsCompared">See <see cref="Broker.Mirroring.MirrorFigures.IsCompared"/>.</param>
 /// <param name="Producers">Only for <see cref="ReportKind.MirroredTransactions"/>.</param>
+/// <param name="IsFollowing">See <see cref="Broker.Mirroring.MirrorFigures.IsFollowing"/>.</param>
 internal sealed record CopiedPartition(
     string Topic,
     int Partition,
@@ -29,7 +30,8 @@ internal sealed record CopiedPartition(
     long? Start = null,
     bool? IsCompared = null,
     bool? HasTransactions = null,
-    IReadOnlyList<ProducerTail>? Producers = null
+    IReadOnlyList<ProducerTail>? Producers = null,
+    bool? IsFollowing = null
 );
 
 /// <summary>A <see cref="Broker.Mirroring.MirrorCheck"/> for another node, which has another clock.</summary>
@@ -89,7 +91,8 @@ internal static class MirrorReports
                             view.LogStartOffset.Value,
                             known?.IsCompared ?? false,
                             partition.HasTransactions,
-                            producers
+                            producers,
+                            known?.IsFollowing ?? false
                         )
                     );
                 }

@@ -50,7 +50,7 @@ internal static class MirrorRoutes
     internal static async Task<MirrorStatus> StatusAsync(AdminCall call)
     {
         await call.CatchUpAsync();
-        return await StatusOfAsync(call, MirrorOf(call, call.Image)) ?? throw NotFound(call);
+        return new MirrorView(call).Of(await StatusOfAsync(call, MirrorOf(call, call.Image)) ?? throw NotFound(call));
     }
 
     internal static async Task<MirrorPlan> CreateAsync(AdminCall call, CreateMirror body)
@@ -79,7 +79,7 @@ internal static class MirrorRoutes
         var (plan, handedOver) = await AskSourceAsync(call, body.Source, name, clusterId: null, async source =>
         {
             var planner = new MirrorPlanner(call, source, new(Guid.Empty, name, source.ClusterId!, settings));
-            return (await planner.PlanAsync(triesSchemas), planner.HandedOver);
+            return (new MirrorView(call).Of(await planner.PlanAsync(triesSchemas)), planner.HandedOver);
         });
         if (!call.DryRun && plan.Problems.FirstOrDefault(p => p.Reason == Findings.TopicExists) is { } taken)
         {
@@ -142,7 +142,7 @@ internal static class MirrorRoutes
         {
             var findings = new Findings();
             await SchemaPlanner.PlanAsync(call, mirror with { Settings = settings }, findings);
-            SchemaPlanner.RequireFreeIds(findings.Problems);
+            SchemaPlanner.RequireFreeIds(new MirrorView(call).Of(findings.Problems));
         }
 
         if (retried.Count > 0)
@@ -187,7 +187,10 @@ internal static class MirrorRoutes
         var mirror = MirrorOf(call, image);
         var command = new DeleteMirror(Guid.NewGuid(), mirror.Id);
         var (_, foreseen) = MetadataStateMachine.Apply(image, command);
-        ApiException.ThrowIf(foreseen.Error, $"The mirror {mirror.Name}", foreseen.Message);
+        var refusal = mirror.TopicIds.Select(id => image.TopicsById[id].Name).All(new MirrorView(call).SeesTopic)
+            ? foreseen.Message
+            : $"The mirror '{mirror.Name}' still has topics ({mirror.TopicIds.Count}). Delete or promote them.";
+        ApiException.ThrowIf(foreseen.Error, $"The mirror {mirror.Name}", refusal);
         await MirrorAudit.ChangeAsync(
             call,
             mirror.Name,
@@ -216,7 +219,8 @@ internal static class MirrorRoutes
         var image = await call.CurrentImageAsync();
         var mirror = MirrorOf(call, image);
         var staysBehind = ClusterStates.StayingBehind(mirror.Settings);
-        return await new Promotion(call, image, mirror, body).RunAsync() with { StaysBehind = staysBehind };
+        var promotion = await new Promotion(call, image, mirror, body).RunAsync();
+        return new MirrorView(call).Of(promotion) with { StaysBehind = staysBehind };
     }
 
     private static MirrorImage MirrorOf(AdminCall call, ClusterImage image) =>

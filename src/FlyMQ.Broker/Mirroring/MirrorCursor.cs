@@ -26,7 +26,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     private const int MaxStepsBack = 3;
 
     private Offset _end = copy.Partition.Log.EndOffset;
-    private Stage _stage = copy.Partition.Log.EndOffset == Offset.Zero ? Stage.Copying : Stage.Proving;
+    private volatile Stage _stage = copy.Partition.Log.EndOffset == Offset.Zero ? Stage.Copying : Stage.Proving;
     private Offset _proofEnd = copy.Partition.Log.EndOffset;
     private int _stepsBack;
     private Offset _sourceStart;
@@ -57,6 +57,9 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
     public int LeaderEpoch => leaderEpoch;
 
     public bool HasEnded => copy.Cursor != this;
+
+    /// <summary>The proof is over. Any thread.</summary>
+    public bool IsCopying => _stage == Stage.Copying;
 
     /// <summary>The end of this log after the last answer.</summary>
     public Offset End => _end;

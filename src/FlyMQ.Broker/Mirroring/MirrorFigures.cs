@@ -12,6 +12,9 @@ internal sealed record MirrorFigures(TopicIdPartition Id, long Copied, long Sour
     /// <summary>An unbroken run of fetches has shown that the source's log continues this one, and has nothing more.</summary>
     public bool IsCompared { get; init; }
 
+    /// <summary>A cursor has found that the source's log continues this one, and has not failed since.</summary>
+    public bool IsFollowing { get; init; }
+
     /// <summary>Where the copy has gone on without a proof, until the quorum has that warning; else null.</summary>
     public long? UnprovenFrom { get; init; }
 }

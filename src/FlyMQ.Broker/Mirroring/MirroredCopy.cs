@@ -295,6 +295,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
             return new MirrorFigures(partition.Id, view.HighWatermark.Value, _sourceEnd, lagMs, error)
             {
                 IsCompared = _cursor?.CompleteAtMs >= 0 && _news == MirroredPartition.Sound,
+                IsFollowing = _cursor?.IsCopying == true,
                 UnprovenFrom = _news.Warning == MirroredPartition.Unproven ? _unprovenFrom : null,
             };
         }

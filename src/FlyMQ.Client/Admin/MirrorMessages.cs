@@ -160,7 +160,13 @@ internal sealed record PlannedTopic(
 /// <param name="Reason">A code that does not change between versions, such as <c>missing_right</c>.</param>
 /// <param name="Summary">What is the matter, and what to do. It may have text of the source.</param>
 /// <param name="Topic">Null unless it is about one topic.</param>
-internal sealed record MirrorFinding(string Reason, string Summary, string? Topic = null);
+/// <param name="Group">Null unless it is about one group.</param>
+internal sealed record MirrorFinding(
+    string Reason,
+    string Summary,
+    string? Topic = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Group = null
+);
 
 /// <summary>A mirror's settings, without secrets, and its sums.</summary>
 /// <param name="State">

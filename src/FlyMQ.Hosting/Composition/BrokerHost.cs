@@ -328,6 +328,7 @@ internal sealed class BrokerHost : IRunningBroker
         var registry = new Lazy<RegistryServices>(() => new(registryParts));
         _admin = AdminOf(options, watch, registry, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
+        _broker.WaitingAcls = _adminCluster is null ? _broker.WaitingAcls : new WaitingAcls(_adminCluster).ForAsync;
         await _broker.StartAsync(cancellation);
         _mirrors = _adminCluster is null ? null : new MirrorController(_adminCluster);
         _admin?.Open();

@@ -10,17 +10,24 @@ internal sealed record PromotedTopic(Guid SourceTopicId, ImmutableArray<long> En
 {
     private const int Overhead = 150;
 
-    public long Bytes => Overhead + ((long)Ends.Length * sizeof(long));
+    /// <summary>The last stable offsets of its copy. The transactions that were open beyond them are aborted here.</summary>
+    public ImmutableArray<long> Stable { get; init; } = [];
+
+    public long Bytes => Overhead + (((long)Ends.Length + Stable.Length) * sizeof(long));
 
     public static void Write(MetadataWriter writer, KeyValuePair<string, PromotedTopic> topic)
     {
         writer.Text(topic.Key);
         writer.Uuid(topic.Value.SourceTopicId);
         writer.List(topic.Value.Ends, static (w, end) => w.Int(end));
+        writer.List(topic.Value.Stable, static (w, stable) => w.Int(stable));
     }
 
     public static KeyValuePair<string, PromotedTopic> Read(ref MetadataReader reader) =>
-        new(reader.Text(), new(reader.Uuid(), reader.List(static (ref MetadataReader r) => r.Int())));
+        new(reader.Text(), new(reader.Uuid(), ReadOffsets(ref reader)) { Stable = ReadOffsets(ref reader) });
+
+    private static ImmutableArray<long> ReadOffsets(ref MetadataReader reader) =>
+        reader.List(static (ref MetadataReader r) => r.Int());
 }
 
 /// <summary>

@@ -14,6 +14,9 @@ namespace FlyMQ.Admin.Mirrors.Schemas;
 /// </summary>
 internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id) : ISchemaCopy, IAsyncDisposable
 {
+    /// <summary>What follows it in a partition's error may name a subject.</summary>
+    public const string RecordsWait = "The records wait for their schemas.";
+
     /// <summary>Another node may copy the same change at the same time.</summary>
     private const int Attempts = 3;
 
@@ -110,7 +113,7 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
 
             if (obstacle is not null)
             {
-                throw new IOException($"The records wait for their schemas. {obstacle}");
+                throw new IOException($"{RecordsWait} {obstacle}");
             }
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
@@ -162,8 +165,10 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var (findings, isOutdated) = (new Findings(), false);
-            await TryAsync(findings, async () => isOutdated = !await TryFollowAsync(open, findings, cancellation));
+            var (findings, doubts, isOutdated) = (new Findings(), new Findings(), false);
+            await TryAsync(findings, async () =>
+                isOutdated = !await TryFollowAsync(open, findings, doubts, cancellation)
+            );
             if (isOutdated && attempt < Attempts)
             {
                 continue;
@@ -179,12 +184,19 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
                 p.Reason is not (SchemaRules.Refused or SchemaRules.SubjectDiffers)
             );
             _covered = obstacle is null ? _covered : null;
+            findings.AddRange(doubts.Problems, []);
             return new Reading(findings, obstacle?.Summary, Time.GetTimestamp());
         }
     }
 
+    /// <param name="doubts">Takes why only new ids are copied. Records do not wait for that: they prove the logs.</param>
     /// <returns>False if another change has come first.</returns>
-    private async Task<bool> TryFollowAsync(Func<ISchemaSource> open, Findings findings, CancellationToken cancellation)
+    private async Task<bool> TryFollowAsync(
+        Func<ISchemaSource> open,
+        Findings findings,
+        Findings doubts,
+        CancellationToken cancellation
+    )
     {
         var metadata = cluster.Backend.Parts.Metadata;
         if (Mirror?.Revision is not { } revision)
@@ -204,10 +216,15 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
 
         var changes = new SchemaChanges(cluster, mirror, findings, cancellation);
         await changes.ReserveIdsAsync(listing.NextId);
-        var isMade = await changes.TryMakeAsync(
-            new SchemaRules(metadata.Image, mirror, listing, findings).Plan(),
-            seen
-        );
+        var image = metadata.Image;
+        var rules = new SchemaRules(image, mirror, listing, findings);
+        var steps = rules.Plan();
+        if (!rules.OnlyAdds && !await SourceHistory.IsSoundAsync(cluster, null, mirror, doubts, cancellation))
+        {
+            steps = new SchemaRules(image, mirror, listing, findings).PlanIds();
+        }
+
+        var isMade = await changes.TryMakeAsync(steps, seen);
         var isWhole =
             isMade && findings.Problems.All(p => p.Reason is SchemaRules.Refused or SchemaRules.SubjectDiffers);
         _covered = isWhole ? Tuple.Create(revision, listing.Mark) : _covered;

@@ -28,6 +28,14 @@ internal sealed class SchemaRules(ClusterImage cluster, MirrorImage mirror, Sche
     private readonly HashSet<string> _following = [];
     private SchemaImage _image = cluster.Schemas;
 
+    /// <summary>Whether the plan only brings ids and subjects that this cluster has never had, and so undoes nothing.</summary>
+    public bool OnlyAdds =>
+        _steps.TrueForAll(step =>
+            step is { Kind: SchemaStepKind.Put, Version.Id: var id }
+                ? !cluster.Schemas.Schemas.ContainsKey(id) && !cluster.Schemas.Retired.Fingerprints.ContainsKey(id)
+                : step.Kind == SchemaStepKind.Follow && !mirror.Subjects.Contains(step.Subject)
+        );
+
     /// <summary>Also true if only the fingerprints differ, as those of two releases may.</summary>
     public static bool AreSame(StoredSchema one, StoredSchema other) =>
         one.Fingerprint == other.Fingerprint
@@ -68,6 +76,13 @@ internal sealed class SchemaRules(ClusterImage cluster, MirrorImage mirror, Sche
 
         FollowSettings();
         NoteLimits();
+        return _steps;
+    }
+
+    /// <summary>A plan that makes the source's new ids readable, and changes nothing else. No id may be taken.</summary>
+    public List<SchemaStep> PlanIds()
+    {
+        KeepIdsReadable();
         return _steps;
     }
 

@@ -10,28 +10,30 @@ namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>Handles DescribeAcls (KIP-140): lists the rules that match a filter, grouped by resource.</summary>
 /// <param name="isEnabled">Whether there is an authorizer that applies the rules.</param>
-internal sealed class DescribeAclsHandler(IMetadataQuorum metadata, bool isEnabled) : IApiHandler<DescribeAclsRequest, DescribeAclsResponse>
+/// <param name="waitingFor">Gives the rules that wait for a promotion, for the mirror of the cluster with this id.</param>
+internal sealed class DescribeAclsHandler(IMetadataQuorum metadata, bool isEnabled, Func<string, CancellationToken, Task<List<AclRule>>> waitingFor) : IApiHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
     public RequiredAccess RequiredAccess { get; } = RequiredAccess.Of((AclOperation.Describe, AclResourceType.Cluster));
 
-    public ValueTask<DescribeAclsResponse> HandleAsync(DescribeAclsRequest request, RequestContext context)
+    public async ValueTask<DescribeAclsResponse> HandleAsync(DescribeAclsRequest request, RequestContext context)
     {
         var filter = AclMapping.FilterOf(request);
         if (!context.IsAllowed(AclOperation.Describe, Resource.Cluster))
         {
-            return ValueTask.FromResult(new DescribeAclsResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed });
+            return new DescribeAclsResponse { ErrorCode = ErrorCode.ClusterAuthorizationFailed };
         }
 
         if (!isEnabled)
         {
-            return ValueTask.FromResult(new DescribeAclsResponse { ErrorCode = ErrorCode.SecurityDisabled, ErrorMessage = "No authorizer is configured on this broker." });
+            return new DescribeAclsResponse { ErrorCode = ErrorCode.SecurityDisabled, ErrorMessage = "No authorizer is configured on this broker." };
         }
 
-        return ValueTask.FromResult(new DescribeAclsResponse
+        var waiting = request.Asker.Length == 0 ? [] : await waitingFor(request.Asker, context.Aborted).ConfigureAwait(false);
+        return new DescribeAclsResponse
         {
             Resources =
             [
-                .. from rule in metadata.Image.Acls
+                .. from rule in metadata.Image.Acls.Union(waiting)
                    where filter.Selects(rule)
                    group rule by (rule.ResourceType, rule.ResourceName, rule.Pattern) into resource
                    select new DescribeAclsResponse.DescribeAclsResource
@@ -48,6 +50,6 @@ internal sealed class DescribeAclsHandler(IMetadataQuorum metadata, bool isEnabl
                        ],
                    },
             ],
-        });
+        };
     }
 }

@@ -24,6 +24,10 @@ public sealed partial class MetadataRequest
     [Since(9), Tag(10_001), Ignorable]
     public bool IncludeOriginIds { get; set; }
 
+    /// <summary>FlyMQ's own: a promoted mirror asks which topics are copies of the cluster with this id. Kafka skips it.</summary>
+    [Since(9), Tag(10_002), Ignorable]
+    public string CopiesOf { get; set; } = "";
+
     public sealed partial class MetadataRequestTopic
     {
         [Since(10), Ignorable]
@@ -59,6 +63,10 @@ public sealed partial class MetadataResponse
     /// <summary>FlyMQ's own: the answer to <see cref="MetadataRequest.SchemaQuestion"/>.</summary>
     [Since(9), Tag(10_000)]
     public byte[] SchemaAnswer { get; set; } = [];
+
+    /// <summary>FlyMQ's own: the answer to <see cref="MetadataRequest.CopiesOf"/>, among <see cref="Topics"/>.</summary>
+    [Since(9), Tag(10_002)]
+    public List<string> Copies { get; set; } = [];
 
     public sealed partial class MetadataResponseBroker
     {

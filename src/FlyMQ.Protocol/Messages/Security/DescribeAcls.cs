@@ -18,6 +18,12 @@ public sealed partial class DescribeAclsRequest
     public sbyte Operation { get; set; }
 
     public sbyte PermissionType { get; set; }
+
+    /// <summary>
+    /// FlyMQ's own: with the id of its cluster, a mirror also gets the rules that wait for a promotion here. Kafka skips it.
+    /// </summary>
+    [Since(2), Tag(10_000), Ignorable]
+    public string Asker { get; set; } = "";
 }
 
 [ApiResponse]

@@ -136,6 +136,57 @@ public sealed class MirroredRightsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_end_of_a_chain_gets_the_rules_that_wait_in_its_middle_and_the_beginning_does_not()
+    {
+        await using var end = new Site();
+        await end.StartAsync(("transactions.topic_num_partitions", "1"));
+        await Source.AllowAsync(
+            Write,
+            Join,
+            Transact,
+            Write with
+            {
+                Operation = "Delete",
+            },
+            Read with
+            {
+                ResourceName = "*",
+            },
+            Transact with
+            {
+                ResourceName = "till.",
+            },
+            Transact with
+            {
+                ResourceName = "revoked.",
+            }
+        );
+        await Copy.CreateAsync("own", 1);
+        await Copy.AllowAsync(new AclInfo("User:ben", "TransactionalId", "till.own", "Write"));
+        await Copy.MirrorAsync(Source);
+        await Copy.Api.AskAsync<AclChange>("DELETE acls?operation=Delete");
+        await end.MirrorAsync(Copy);
+        var back = await Source.MirrorAsync(Copy, "own");
+        Assert.Equal((await Copy.Api.ListAsync<AclInfo>("acls")).Count, back.Acls);
+        await Source.Api.AskAsync<AclChange>("DELETE acls?resource_name=revoked.&pattern_type=Prefixed");
+        await end.RoundAsync(Source);
+        await Source.StopAsync();
+        await Copy.StopAsync();
+
+        await TwoBrokers.PromoteAsync(end.Api, new PromoteMirror(Force: true));
+
+        string[] allowed = [.. Work, "Write Topic shop.new", "Read Topic shop.orders"];
+        string[] refused =
+        [
+            "Delete Topic shop.orders",
+            "Read Topic own",
+            "Write TransactionalId till.own",
+            "Write TransactionalId revoked.1",
+        ];
+        Assert.Equal(allowed, await end.AllowedAsync([.. allowed, .. refused]));
+    }
+
+    [Fact]
     public async Task Only_who_may_alter_the_source_gets_its_verifiers()
     {
         await Source.AllowAsync(

@@ -182,8 +182,6 @@ public sealed class PromotionProofTests
             s.Problems.Any(p => p.Summary.Contains("has 3 record(s) in orders", StringComparison.Ordinal))
         );
         await source.Api.ChangeAsync("DELETE topics/orders");
-        await source.CreateAsync("orders", 1);
-        await source.ProduceAsync("orders", 0, "of", "another", "topic");
         await both.UntilAsync(s => s.Problems.Count == 0);
         await source.StopAsync();
         await copy.StopAsync();
@@ -196,6 +194,63 @@ public sealed class PromotionProofTests
                 """flymq_mirror_problems{mirror="old"} 0""",
             },
             await copy.MetricsAsync()
+        );
+    }
+
+    [Fact]
+    public async Task A_late_commit_and_new_topics_are_counted_but_no_topic_that_is_mirrored_back()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        foreach (var topic in new[] { "t.open", "t.again", "t.back", "t.left", "t.plain" })
+        {
+            await source.CreateAsync(topic, 1);
+            await source.ProduceAsync(topic, 0, "first");
+        }
+
+        await using var wire = await Wire.ConnectAsync(
+            new IPEndPoint(IPAddress.Loopback, source.Broker.Listeners[0].Advertised.Port)
+        );
+        var late = await new WireProducer(wire, "late", version2: true).InitAsync();
+        var failing = await new WireProducer(wire, "failing", version2: true).InitAsync();
+        await failing.SendAsync("t.open", "aborted");
+        await late.SendAsync("t.open", "copied");
+        await late.FinishAsync(commits: true);
+        await late.SendAsync("t.open", "a");
+        await late.SendAsync("t.open", "b");
+        await both.MirrorAsync("t.*");
+        await both.CopiedAsync(1, 1, 1, 6, 1);
+        await copy.Api.ChangeAsync("DELETE topics/t.left");
+        await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0));
+
+        await source.Api.ChangeAsync("DELETE topics/t.back");
+        await source.MirrorAsync(copy, "t.back");
+        await source.Api.UntilAsync<MirrorStatus>("mirrors/old", s =>
+            s.Topics is [{ Partitions: [{ CopiedOffset: 1 }] }]
+        );
+        await late.FinishAsync(commits: true);
+        await failing.FinishAsync(commits: false);
+        await source.Api.ChangeAsync("DELETE topics/t.again");
+        foreach (var topic in new[] { "t.again", "t.new", "other" })
+        {
+            await source.CreateAsync(topic, 1);
+            await source.ProduceAsync(topic, 0, "x", "y", "z");
+        }
+
+        // Each late record here shows that the watch has looked once more.
+        MirrorStatus status = null!;
+        for (var count = 1; count <= 4; count++)
+        {
+            await source.ProduceAsync("t.plain", 0, "late");
+            var text = $"has {count} record(s) in t.plain";
+            status = await both.UntilAsync(s =>
+                s.Problems.Any(p => p.Summary.Contains(text, StringComparison.Ordinal))
+            );
+        }
+
+        Assert.Equal(
+            ["t.again 3", "t.new 3", "t.open 2", "t.plain 4"],
+            status.Problems.Select(problem => $"{problem.Topic} {problem.Summary.Split(' ')[3]}")
         );
     }
 }

@@ -231,14 +231,14 @@ public sealed class SchemaFollowingTests
         }
     }
 
-    private static string Record(string field, string name = "R") =>
+    internal static string Record(string field, string name = "R") =>
         $$"""{"type":"record","name":"{{name}}","fields":[{"name":"{{field}}","type":"long","default":0}]}""";
 
     private static string UrlOf(Site site) => $"http://127.0.0.1:{site.Broker.SchemaRegistryPort}";
 
     private static Task<string> AllOfAsync(Site site) => AskAsync(site, "GET /schemas?deleted=true");
 
-    private static async Task<int> RegisterAsync(Site site, string subject, string schema)
+    internal static async Task<int> RegisterAsync(Site site, string subject, string schema)
     {
         var answer = await AskAsync(
             site,
@@ -248,7 +248,7 @@ public sealed class SchemaFollowingTests
         return (int?)JsonNode.Parse(answer)!["id"] ?? throw new InvalidOperationException(answer);
     }
 
-    private static async Task<string> AskAsync(Site site, string line, string body = "{}")
+    internal static async Task<string> AskAsync(Site site, string line, string body = "{}")
     {
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(

@@ -272,6 +272,17 @@ internal static class AdminSamples
                 new ReportRequest(ReportKind.Adoption, Catalog: "key"),
                 NodeJson.Default.ReportRequest
             ),
+            Json(
+                $"{Answer}-Mirror-group",
+                new NodeReport(
+                    2,
+                    Mirror: new(
+                        [new("orders", 1, 300, 290, IsFollowing: true)],
+                        new([], [new("group_ahead", "why", "orders", "billing")], [])
+                    )
+                ),
+                NodeJson.Default.NodeReport
+            ),
             Json($"{Answer}-Tiering", OfTiering, NodeJson.Default.NodeReport),
         ];
 
