@@ -75,15 +75,15 @@ public sealed partial class ListOffsetsResponse
         public int LeaderEpoch { get; set; } = -1;
 
         /// <summary>FlyMQ's own, for a mirror of a mirror: a promotion may still withdraw the transactions with markers from here on.</summary>
-        [Tag(10_000)]
+        [Since(6), Tag(10_000)]
         public long SavedEnd { get; set; } = -1;
 
         /// <summary>FlyMQ's own: no transaction below it has such a marker.</summary>
-        [Tag(10_001)]
+        [Since(6), Tag(10_001)]
         public long SavedStable { get; set; } = -1;
 
         /// <summary>FlyMQ's own: the transactions below <see cref="SavedEnd"/> may not be whole either.</summary>
-        [Tag(10_002)]
+        [Since(6), Tag(10_002)]
         public bool IsUnproven { get; set; }
     }
 }
