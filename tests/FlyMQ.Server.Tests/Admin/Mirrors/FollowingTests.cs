@@ -162,7 +162,7 @@ public sealed class FollowingTests
             consumer.Subscribe("orders");
             Assert.Equal(1, consumer.Consume(Kafka.Patience).Offset.Value);
             await source.Kafka.CommitAsync("billing", "orders", 2);
-            await both.UntilAsync(status => status.Notes.Any(note => note.Reason == "group_has_members"));
+            await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "group_lacks_offsets"));
             Assert.Equal([1], await copy.Kafka.CommittedAsync("billing"));
             consumer.Commit([new TopicPartitionOffset("orders", 0, 3)]);
             consumer.Close();
