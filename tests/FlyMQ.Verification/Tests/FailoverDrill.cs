@@ -13,6 +13,7 @@ namespace FlyMQ.Verification.Tests;
 /// The manual's way to a second site and back, on two clusters of three processes. The applications get nothing but a new
 /// address. They may repeat work, and must skip, misread and be refused nothing.
 /// </summary>
+[Collection(FaultScene.Collection)]
 [Trait("needs", "processes")]
 [Trait("long", "mirrors")]
 public sealed class FailoverDrill : IAsyncDisposable

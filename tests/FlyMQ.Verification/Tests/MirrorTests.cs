@@ -8,6 +8,7 @@ using static FlyMQ.Verification.Mirrors.MirroredApplication;
 namespace FlyMQ.Verification.Tests;
 
 /// <summary>Two clusters of three processes. The second mirrors the first over TLS and SCRAM, and takes over when that is lost.</summary>
+[Collection(FaultScene.Collection)]
 [Trait("needs", "processes")]
 [Trait("long", "mirrors")]
 public sealed class MirrorTests : IAsyncDisposable

@@ -244,7 +244,7 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
 
     private async Task WorkAsync()
     {
-        await using var queue = await QueueConsumer.ConnectAsync(address.Queue(Jobs));
+        await using var queue = await JoinAsync();
         try
         {
             await foreach (var job in queue.ReadAllAsync(_stops.Token))
@@ -258,6 +258,21 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
         catch (OperationCanceledException) when (_stops.IsCancellationRequested)
         {
             // The run is over.
+        }
+    }
+
+    private async Task<QueueConsumer> JoinAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                return await QueueConsumer.ConnectAsync(address.Queue(Jobs));
+            }
+            catch (QueueException e) when (e.Error == QueueError.Unreachable && !_stops.IsCancellationRequested)
+            {
+                // A new cluster on a slow machine takes longer to load its coordinators.
+            }
         }
     }
 
