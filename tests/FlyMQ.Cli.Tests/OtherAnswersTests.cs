@@ -153,13 +153,14 @@ public sealed class OtherAnswersTests
     [Fact]
     public async Task A_batch_that_fails_in_part_names_its_failures()
     {
+        const string Topic =
+            """{"partitions": 1, "offline": [], "max_batch_bytes": 9999, "max_record_bytes": 999, "timestamp": 1}""";
+        const string Failed = """{"partition": 0, "offset": null, "error": "No leader."}""";
         var (run, _) = await PlayAsync(
             "produce t",
-            (404, """{"title": "", "status": 404, "detail": "There is nothing at this address."}"""),
-            (
-                200,
-                """{"dry_run": false, "failed": 1, "records": [{"partition": 0, "offset": null, "error": "No leader."}]}"""
-            )
+            (200, $$"""{"dry_run": false, "batches": [], "topic": {{Topic}} }"""),
+            (404, """{"title": "", "status": 404, "detail": "This node has no registry."}"""),
+            (200, $$"""{"dry_run": false, "batches": [{{Failed}}], "topic": {{Topic}} }""")
         );
         run.FailedWith("At line 1 of standard input: No leader.");
     }

@@ -196,7 +196,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
             return 0;
         }
 
-        var topics = mirror.TopicIds.Select(topic => image.TopicsById[topic]).Where(t => !t.Mirror!.IsPromoting);
+        var topics = mirror.TopicsIn(image).FindAll(t => !t.Mirror!.IsPromoting);
         var copy = new OffsetCopy(cluster, _source!, mirror, topics, findings, stopping);
         var groups = await copy.ReadAsync();
         _hold ??= new(cluster, stopping);

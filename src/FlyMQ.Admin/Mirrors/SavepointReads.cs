@@ -21,7 +21,7 @@ internal static class SavepointReads
     /// </summary>
     /// <param name="source">It has just been refreshed.</param>
     /// <param name="except">Topics that are left out.</param>
-    public static async Task<Ends> WantedEndsAsync(
+    public static Task<Ends> WantedEndsAsync(
         this SourceCluster source,
         ClusterImage image,
         MirrorImage mirror,
@@ -34,15 +34,12 @@ internal static class SavepointReads
             .Where(topic => topic is { Mirror.IsPromoting: false })
             .ExceptBy(except, topic => topic.Name)
             .ToList();
-        await RequireNoneHiddenAsync(source, [.. own.Select(t => t.Name).Except(source.Topics.Keys)], cancellation);
-
         var isNew = TopicRules.NewNames(mirror);
         var coming = source
             .Topics.Values.Where(topic => !topic.IsInternal && isNew(topic.Name!))
             .Select(topic => topic.Name!)
             .Where(name => image.TopicOrNull(name) is null && image.CollidingTopic(name) is null);
-        var ends = await source.ReachableEndsAsync(own, cancellation);
-        return ends.Concat(await source.OffsetsAsync(coming, ListOffsetsTimestamp.Latest, cancellation)).ToDictionary();
+        return EndsAsync(source, own, [.. coming], cancellation);
     }
 
     /// <summary>Only the partitions with transactions that the source itself still copies.</summary>
@@ -65,6 +62,18 @@ internal static class SavepointReads
                     answer.Value.Offset
                 )
             );
+    }
+
+    private static async Task<Ends> EndsAsync(
+        SourceCluster source,
+        List<TopicImage> own,
+        List<string> coming,
+        CancellationToken cancellation
+    )
+    {
+        await RequireNoneHiddenAsync(source, [.. own.Select(t => t.Name).Except(source.Topics.Keys)], cancellation);
+        var ends = await source.ReachableEndsAsync(own, cancellation);
+        return ends.Concat(await source.OffsetsAsync(coming, ListOffsetsTimestamp.Latest, cancellation)).ToDictionary();
     }
 
     /// <summary>A list of all topics leaves out those that the user may not describe. They take records, unlike deleted ones.</summary>

@@ -24,15 +24,17 @@ internal sealed class WaitingAcls(AdminCluster cluster)
                 .ReportsAsync(new ReportRequest(ReportKind.Groups), cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
             : ([], []);
-        var image = Image;
-        return
-        [
-            .. image.Mirrors.Values.Where(IsTold).SelectMany(m => Of(m, image, reports.SelectMany(r => r.Groups!))),
-        ];
+        return Of(Image, IsTold, reports.SelectMany(report => report.Groups!));
 
         bool IsTold(MirrorImage mirror) =>
             mirror is { IsPromoted: false, Access.Rules.IsEmpty: false } && mirror.SourceClusterId != asker;
     }
+
+    private static List<AclRule> Of(
+        ClusterImage image,
+        Func<MirrorImage, bool> isTold,
+        IEnumerable<GroupReport> groups
+    ) => [.. image.Mirrors.Values.Where(isTold).SelectMany(mirror => Of(mirror, image, groups))];
 
     private static List<AclRule> Of(MirrorImage mirror, ClusterImage image, IEnumerable<GroupReport> groups)
     {

@@ -211,10 +211,9 @@ internal static class GroupRoutes
             ApiException.ThrowIf(result.ErrorCode, about, result.ErrorMessage);
         }
 
-        var image = call.Image;
         return call.Changed(
             about,
-            image.Mirrors.Keys.FirstOrDefault(name => FollowingGroup.Copies(image, name, id)) is { } mirror
+            FollowingGroup.MirrorOf(call.Image, id) is { } mirror
                 ? $"deleted with its offsets. If the source of the mirror {mirror} has it, it follows anew"
                 : "deleted with its offsets"
         );

@@ -187,7 +187,7 @@ internal static class MirrorRoutes
         var mirror = MirrorOf(call, image);
         var command = new DeleteMirror(Guid.NewGuid(), mirror.Id);
         var (_, foreseen) = MetadataStateMachine.Apply(image, command);
-        var refusal = mirror.TopicIds.Select(id => image.TopicsById[id].Name).All(new MirrorView(call).SeesTopic)
+        var refusal = mirror.TopicsIn(image).Select(topic => topic.Name).All(new MirrorView(call).SeesTopic)
             ? foreseen.Message
             : $"The mirror '{mirror.Name}' still has topics ({mirror.TopicIds.Count}). Delete or promote them.";
         ApiException.ThrowIf(foreseen.Error, $"The mirror {mirror.Name}", refusal);

@@ -57,6 +57,10 @@ internal static class FollowingGroup
             ? shard.DeleteGroup(groupId, effects, context)
             : ErrorCode.NonEmptyGroup;
 
+    /// <summary>A running mirror whose pattern of groups has a name; null if none has.</summary>
+    public static string? MirrorOf(ClusterImage image, string groupId) =>
+        image.Mirrors.Keys.FirstOrDefault(mirror => Copies(image, mirror, groupId));
+
     /// <summary>Whether a running mirror's pattern of groups has a name.</summary>
     public static bool Copies(ClusterImage image, string mirror, string groupId) =>
         image.Mirrors.GetValueOrDefault(mirror) is { IsPromoted: false, Settings.GroupPattern: { } pattern }

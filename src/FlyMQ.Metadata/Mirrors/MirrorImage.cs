@@ -47,6 +47,9 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
         + ((long)Ended.Count * BytesOfEndedTopic)
         + Promoted.Values.Sum(topic => topic.Bytes);
 
+    /// <param name="image">The one that this mirror is of.</param>
+    public List<TopicImage> TopicsIn(ClusterImage image) => [.. TopicIds.Select(id => image.TopicsById[id])];
+
     public MirrorImage Without(TopicImage topic, MirrorEnd end) =>
         this with
         {

@@ -216,12 +216,11 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
 
         var changes = new SchemaChanges(cluster, mirror, findings, cancellation);
         await changes.ReserveIdsAsync(listing.NextId);
-        var image = metadata.Image;
-        var rules = new SchemaRules(image, mirror, listing, findings);
+        var rules = new SchemaRules(metadata.Image, mirror, listing, findings);
         var steps = rules.Plan();
         if (!rules.OnlyAdds && !await SourceHistory.IsSoundAsync(cluster, null, mirror, doubts, cancellation))
         {
-            steps = new SchemaRules(image, mirror, listing, findings).PlanIds();
+            steps = new SchemaRules(metadata.Image, mirror, listing, findings).PlanIds();
         }
 
         var isMade = await changes.TryMakeAsync(steps, seen);
