@@ -5,6 +5,7 @@ using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Cluster;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Schemas;
 using static FlyMQ.Compatibility.Schemas.RecordsClient;
 using static Microsoft.Playwright.Assertions;
@@ -144,7 +145,11 @@ public sealed class ConsoleSearches
 
         async Task ConsumeAsync()
         {
-            var run = await CliAsync(cluster[1], "consume", "orders");
+            // A controller that has just taken over may let the dead node lead for another moment.
+            ProgramRun run = null!;
+            await Until.TrueAsync("consume does not fail", async () =>
+                (run = await CliAsync(cluster[1], "consume", "orders")).ExitCode != 2
+            );
             Assert.Equal((1, "near\n"), (run.ExitCode, run.Output));
             Assert.Contains("1 offline partition are missing: 1.", run.Error, StringComparison.Ordinal);
         }
