@@ -23,41 +23,32 @@ using Microsoft.AspNetCore.Connections;
 namespace FlyMQ.Broker;
 
 /// <summary>What the admin API uses of this node's broker.</summary>
-/// <param name="lags">Measures each group by itself, also those that the metrics count together.</param>
-internal sealed class AdminBackend(
-    KafkaBroker broker,
-    BrokerParts parts,
-    ClientListeners listeners,
-    AccessControl accessControl,
-    HeavyWork heavy,
-    GroupCoordinator groups,
-    GroupLags lags,
-    GroupReadings readings
-) : IAsyncDisposable
+internal sealed class AdminBackend(KafkaBroker broker, BrokerCore core, ClientListeners listeners) : IAsyncDisposable
 {
     // Nobody reads before the connection has ended. The request bounds its answer.
     private static readonly PipeOptions NeverPauses = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
 
     private readonly SemaphoreSlim _measuring = new(1);
+    private readonly GroupLags _lags = core.NewLags(core.Node.Work.LagPositions / 2);
 
     public KafkaBroker Broker => broker;
 
-    public BrokerParts Parts => parts;
+    public NodeContext Node => core.Node;
 
-    public HeavyWork Heavy => heavy;
+    public BrokerSettings Settings => core.Settings;
 
-    public required ILocalPartitions Local { get; init; }
+    public HeavyWork Heavy => core.Heavy;
 
-    public required MirroredGroups MirroredGroups { get; init; }
+    public ILocalPartitions Local => core.Local;
 
     public IEnumerable<ClientInfo> Clients => listeners.Clients;
 
     /// <param name="route">Method and path for the audit trail. Null if the trail is not told, as in a list.</param>
     public Access Ask(ClientInfo caller, AclOperation operation, Resource resource, string? route) =>
-        accessControl.Ask(ContextOf(caller, route), operation, resource, isListed: route is null);
+        core.Access.Ask(ContextOf(caller, route), operation, resource, isListed: route is null);
 
     public bool IsAllowedOnAny(ClientInfo caller, AclOperation operation, AclResourceType type) =>
-        accessControl.AskForAny(ContextOf(caller, route: null), operation, type);
+        core.Access.AskForAny(ContextOf(caller, route: null), operation, type);
 
     /// <summary>
     /// Answers one Kafka request of a user who has logged in over HTTP. It takes the way of any client's request, on a
@@ -68,7 +59,7 @@ internal sealed class AdminBackend(
     public async Task<byte[]> ServeAsync(ClientInfo caller, ReadOnlyMemory<byte> request, CancellationToken aborted)
     {
         var (input, output) = (PipeReader.Create(new ReadOnlySequence<byte>(request)), new Pipe(NeverPauses));
-        var client = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, caller.Remote)
+        var client = new ClientInfo(connectionId: 0, Settings.Listeners[0].Name, caller.Remote)
         {
             AuditedListener = caller.Listener,
             IsAdminApi = true,
@@ -99,9 +90,9 @@ internal sealed class AdminBackend(
     public ValueTask<CommandResult> CordonAsync(ClientInfo caller, int node, bool isCordoned, CancellationToken aborted)
     {
         var change = Cordons.Change(node, isCordoned);
-        return new AuditedChanges(parts.Metadata, parts.Audit).ProposeAsync(
+        return core.Changes.ProposeAsync(
             new AlterConfigs(Guid.NewGuid(), [change]),
-            [ConfigAuditEvents.Altered(parts.Metadata.Image, change, caller.Origin(caller.ClientId))],
+            [ConfigAuditEvents.Altered(Node.Metadata.Image, change, caller.Origin(caller.ClientId))],
             aborted
         );
     }
@@ -114,7 +105,7 @@ internal sealed class AdminBackend(
         {
             var own = await broker.GroupsAsync(cancellation).ConfigureAwait(false);
             var known = await broker.KnownGroupsAsync(cancellation).ConfigureAwait(false);
-            return (own, await lags.TakeAsync(known ?? own, parts.Metadata.Image, cancellation).ConfigureAwait(false));
+            return (own, await _lags.TakeAsync(known ?? own, Node.Metadata.Image, cancellation).ConfigureAwait(false));
         }
         finally
         {
@@ -126,37 +117,6 @@ internal sealed class AdminBackend(
     public Task<GroupActivity?> ActivityAsync(string group, CancellationToken cancellation) =>
         ReadAsync(group, (shard, now) => shard.ActivityOf(group, now), cancellation);
 
-    /// <summary>A share group's positions. Null if this node is not its coordinator, or there is no such group.</summary>
-    public Task<List<QueuePlace>?> QueuePlacesAsync(string group, CancellationToken cancellation) =>
-        ReadAsync(
-            group,
-            (shard, _) =>
-                shard.Shares.Find(group) is { } found ? QueueReadings.PlacesOf(found, parts.Metadata.Image) : null,
-            cancellation
-        );
-
-    /// <summary>A share group's stored records. Null as for <see cref="QueuePlacesAsync"/>.</summary>
-    public async Task<QueueReport?> StoredQueueAsync(
-        string group,
-        QueueQuestion question,
-        CancellationToken cancellation
-    )
-    {
-        var stored = await ReadAsync(
-                group,
-                (shard, _) =>
-                    shard.Shares.Find(group) is { } found
-                        ? QueueReadings.StatesOf(found, question, parts.Metadata.Image)
-                        : null,
-                cancellation
-            )
-            // The shard is not to wait for the counting.
-            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return stored is null
-            ? null
-            : QueueReadings.OfStored(stored, question, broker.Sharing.Parts.RulesOf(group), parts.Time.GetUtcNow());
-    }
-
     /// <summary>What this node has seen of a group in its partitions of some topics.</summary>
     public async Task<GroupReading> ReadingAsync(
         string group,
@@ -166,13 +126,13 @@ internal sealed class AdminBackend(
     {
         var (_, snapshot) = await GroupsAsync(cancellation).ConfigureAwait(false);
         var lag = snapshot.Groups.FirstOrDefault(g => g.Group == group)?.Partitions ?? [];
-        return readings.Of(group, topics, lag, parts.Metadata.Image);
+        return new GroupReadings(core.Partitions, core.Readers.Owners, core.Arrivals, _lags, Node.Time).Of(group, topics, lag, Node.Metadata.Image);
     }
 
     /// <summary>The partition of <c>__consumer_offsets</c> that has a group; null while there is no such topic.</summary>
-    public int? ShardOf(string group) => groups.PartitionOf(group);
+    public int? ShardOf(string group) => core.Groups.PartitionOf(group);
 
-    public ValueTask DisposeAsync() => lags.DisposeAsync();
+    public ValueTask DisposeAsync() => _lags.DisposeAsync();
 
     private static bool IsWhole(ReadOnlySequence<byte> frame)
     {
@@ -180,22 +140,23 @@ internal sealed class AdminBackend(
         return reader.TryReadBigEndian(out int size) && reader.Remaining == size;
     }
 
-    private async Task<T?> ReadAsync<T>(
+    /// <summary>Reads a group in its shard. Null if this node is not its coordinator.</summary>
+    public async Task<T?> ReadAsync<T>(
         string group,
         Func<GroupShard, ShardContext, T?> read,
         CancellationToken cancellation
     )
         where T : class
     {
-        var asker = new ClientInfo(connectionId: 0, parts.Listeners[0].Name, new IPEndPoint(IPAddress.Loopback, 0));
+        var asker = new ClientInfo(connectionId: 0, Settings.Listeners[0].Name, new IPEndPoint(IPAddress.Loopback, 0));
         var request = new RequestContext(asker, Version: 0, ClientId: null, cancellation);
-        return await groups.ReadAsync(group, read, static _ => null, request).ConfigureAwait(false);
+        return await core.Groups.ReadAsync(group, read, static _ => null, request).ConfigureAwait(false);
     }
 
     private RequestContext ContextOf(ClientInfo caller, string? route) =>
         new(caller, Version: 0, caller.ClientId, CancellationToken.None)
         {
-            AccessControl = accessControl,
+            AccessControl = core.Access,
             Endpoint = route,
         };
 

@@ -21,38 +21,32 @@ internal sealed class ClusterServices : IAsyncDisposable
     private readonly Replicas _replicas;
     private readonly BrokerLifecycle _lifecycle;
 
-    /// <param name="readers">Who reads this node's partitions.</param>
-    public ClusterServices(
-        BrokerParts parts,
-        INodeNetwork nodes,
-        PartitionSet partitions,
-        LocalPartitions local,
-        GroupCoordinator groups,
-        GroupMetrics readers,
-        Arrivals arrivals
-    )
+    /// <param name="core">Has its partitions, groups and arrivals.</param>
+    public ClusterServices(BrokerCore core, INodeNetwork nodes)
     {
-        var (id, metadata, time) = (parts.NodeId, parts.Metadata, parts.Time);
-        var events = new PositionEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
-        var known = new KnownGroups(partitions, readers, parts.Groups.OffsetMemoryBytes / 2, events);
+        var (node, settings, start) = (core.Node, core.Settings, core.Start);
+        var (partitions, local, groups, readers, arrivals) = (core.Partitions, core.Local, core.Groups, core.Readers, core.Arrivals);
+        var (id, metadata, time) = (node.NodeId, node.Metadata, node.Time);
+        var events = new PositionEvents(node.Loggers.CreateLogger("FlyMQ.Lag"));
+        var known = new KnownGroups(partitions, readers, settings.Groups.OffsetMemoryBytes / 2, events);
         local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
-        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, parts.Failed);
-        var control = parts.Replication.Controller;
-        (_local, _condition) = (local, new NodeCondition(parts.Logs, control, parts.ProbeMs));
+        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, node.Failed);
+        var control = settings.Replication.Controller;
+        (_local, _condition) = (local, new NodeCondition(node.Logs, control, start.ProbeMs));
         local.BalancesLeaders = control.BalancesLeaders;
-        var replication = new ReplicationEvents(parts.Loggers.CreateLogger("FlyMQ.Replication"));
-        var advance = parts.AdvanceGeneration ?? (static () => default);
+        var replication = new ReplicationEvents(node.Loggers.CreateLogger("FlyMQ.Replication"));
+        var advance = start.AdvanceGeneration ?? (static () => default);
         var folder = new GenerationUpkeep(id, partitions, advance, Guid.NewGuid);
-        var pause = TimeSpan.FromMilliseconds(parts.Replication.Controller.HeartbeatIntervalMs);
+        var pause = TimeSpan.FromMilliseconds(settings.Replication.Controller.HeartbeatIntervalMs);
         var generations = new Generations(
             folder,
             metadata,
-            parts.Replication.GenerationInterval,
+            settings.Replication.GenerationInterval,
             pause,
             time,
             replication
         );
-        var upkeep = new ReplicaUpkeep(id, partitions, parts.Logs, parts.Replication.MaxLagMs, Guid.NewGuid)
+        var upkeep = new ReplicaUpkeep(id, partitions, node.Logs, settings.Replication.MaxLagMs, Guid.NewGuid)
         {
             SlowReplicaMs = control.SlowReplicaMs,
             TakeUnserved = local.TakeUnserved,
@@ -61,7 +55,7 @@ internal sealed class ClusterServices : IAsyncDisposable
         _replicas = new Replicas(
             nodes,
             metadata,
-            parts.Logs,
+            node.Logs,
             partitions,
             local,
             upkeep,
@@ -74,15 +68,15 @@ internal sealed class ClusterServices : IAsyncDisposable
         _lifecycle = new BrokerLifecycle(
             nodes,
             metadata,
-            parts.Configs,
+            node.Configs,
             _condition,
             local,
             _replicas,
-            parts.Replication,
-            new MembershipAudit(id, nodes, parts.Audit, time),
+            settings.Replication,
+            new MembershipAudit(id, nodes, node.Audit, time),
             time,
-            new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")),
-            parts.Failed
+            new ClusterEvents(node.Loggers.CreateLogger("FlyMQ.Cluster")),
+            node.Failed
         );
     }
 

@@ -21,7 +21,7 @@ public sealed class WaitingMethodsTests
         "OwnObjects.<ProblemOfAsync>", "MirrorsSection.<WriteAsync>", "MirrorServices.<RunAsync>", "MirrorServices.<LinkAsync>", "MirrorServices.<TryReportAsync>"];
 
     /// <summary>These compare one image with a mirror's source. Only the controller and users with Alter on the cluster begin them.</summary>
-    private static readonly string[] OfOperators = ["Comparison.<OfAsync>", "AccessComparison.<OfPromotionAsync>", "MirrorPlanner.<PlanAsync>"];
+    private static readonly string[] OfOperators = ["Comparison.<OfAsync>", "PromotedRules.<OfAsync>", "MirrorPlanner.<PlanAsync>"];
 
     [Fact]
     public void No_request_keeps_an_image_of_the_metadata_while_it_waits()

@@ -36,7 +36,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
         connection.Set(isAsking: true);
         try
         {
-            SetHeaders(context.Response);
+            SafeHeaders.Set(context.Response);
             if (await FindProblemAsync(context, connection).ConfigureAwait(false) is { } problem)
             {
                 counts.CountRefused();
@@ -60,16 +60,6 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
         {
             connection.Set(isAsking: false);
         }
-    }
-
-    // Answers hold names and addresses. No cache may keep them, and no browser may take them for a page or a script.
-    internal static void SetHeaders(HttpResponse response)
-    {
-        response.Headers.CacheControl = "no-store";
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers.ContentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
-        response.Headers["Referrer-Policy"] = "no-referrer";
-        response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
     }
 
     /// <summary>Answers the request, unless there is something wrong with it.</summary>
@@ -135,7 +125,7 @@ internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<Adm
         }
 
         context.Response.Clear();
-        SetHeaders(context.Response);
+        SafeHeaders.Set(context.Response);
         await new HttpProblem(
             StatusCodes.Status500InternalServerError, isOfTrail ? $"The audit trail cannot be read: {error.Message}" : "The broker has an error, which its log describes.").WriteAsync(context.Response).ConfigureAwait(false);
     }

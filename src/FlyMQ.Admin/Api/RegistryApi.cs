@@ -53,7 +53,7 @@ internal sealed class RegistryApi(
         limit.CancelAfter(RequestTime);
         try
         {
-            AdminApi.SetHeaders(context.Response);
+            SafeHeaders.Set(context.Response);
             await AdmitAsync(context, connection.Client).ConfigureAwait(false);
             await _router.Value.AnswerAsync(context, connection.Client, limit.Token).ConfigureAwait(false);
         }

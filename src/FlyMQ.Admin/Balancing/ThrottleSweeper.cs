@@ -30,7 +30,7 @@ internal sealed class ThrottleSweeper : IAsyncDisposable
         _sweeping = SweepAsync(nodeId, events);
     }
 
-    public static ThrottleSweeper Start(BrokerParts parts, AdminEvents events) =>
+    public static ThrottleSweeper Start(NodeContext parts, AdminEvents events) =>
         new(parts.Metadata, parts.NodeId, parts.Time, events);
 
     public async ValueTask DisposeAsync()

@@ -52,15 +52,15 @@ internal sealed class BatchProducer
             "",
             $"{topic.Name} is the broker's own."
         );
-        (_call, _topic, _config) = (call, topic, call.Parts.Configs.TopicConfig(call.Image, topic));
+        (_call, _topic, _config) = (call, topic, call.Node.Configs.TopicConfig(call.Image, topic));
         _rules = TopicConfigMapping.RulesOf(_config, isInternal: false);
-        _maxRequestBytes = call.Parts.Network.SocketRequestMaxBytes - RequestOverhead;
+        _maxRequestBytes = call.Settings.Network.SocketRequestMaxBytes - RequestOverhead;
         var maxBatchBytes = Math.Min(Math.Min(_rules.MaxMessageBytes, _config.SegmentBytes), _maxRequestBytes);
         Limits = new TopicLimits(
             topic.Partitions.Length,
             [.. Enumerable.Range(0, topic.Partitions.Length).Where(p => !topic.Partitions[p].HasLeader)],
             maxBatchBytes,
-            Math.Max(maxBatchBytes, Math.Min(_rules.MaxOpenedBytes, call.Parts.Work.OpenedBytes)),
+            Math.Max(maxBatchBytes, Math.Min(_rules.MaxOpenedBytes, call.Node.Work.OpenedBytes)),
             call.Now.ToUnixTimeMilliseconds()
         );
     }
@@ -135,13 +135,13 @@ internal sealed class BatchProducer
 
     private async Task JudgeAllAsync(Queue<int> queue)
     {
-        var (parts, work) = (_call.Parts, _call.Parts.Work);
+        var (parts, work) = (_call.Node, _call.Node.Work);
         var options = new AppendOptions(RequiredAcks: -1)
         {
             MaxRewrittenBytes = work.RewrittenBytes,
             MaxOpenedBytes = work.OpenedBytes,
             ChecksDelays = parts.Configs.HonoursDelays,
-            Schemas = _rules.Schemas is { } asked ? parts.SchemaChecks?.Invoke(_topic.Name, asked) : null,
+            Schemas = _rules.Schemas is { } asked ? _call.Settings.SchemaChecks?.Invoke(_topic.Name, asked) : null,
         };
         options.Schemas?.IsCurrent = true;
         while (queue.TryPeek(out var index))

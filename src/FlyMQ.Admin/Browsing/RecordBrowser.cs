@@ -17,8 +17,8 @@ internal sealed class RecordBrowser(AdminCall call, TopicImage topic, RecordQuer
     private const int MaxFetchBytes = 8 << 20,
         MinPartitionBytes = 16 << 10;
 
-    private readonly TimeProvider _time = call.Parts.Time;
-    private readonly ScanBudget _budget = new(call.Parts.Time, call.Parts.Work.OpenedBytes, query.IsSearch);
+    private readonly TimeProvider _time = call.Node.Time;
+    private readonly ScanBudget _budget = new(call.Node.Time, call.Node.Work.OpenedBytes, query.IsSearch);
     private readonly List<RecordInfo> _records = [];
 
     /// <summary>Begins anew if a partition has gone offline while the request was waiting for it.</summary>

@@ -10,7 +10,7 @@ using FlyMQ.Protocol.Messages.Transactions;
 namespace FlyMQ.Admin.Mirrors;
 
 /// <summary>The part of a <see cref="Comparison"/> about access rules, users and quotas.</summary>
-internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror, ClusterImage image, Findings findings)
+internal sealed class AccessComparison(MirrorCluster cluster, MirrorImage mirror, ClusterImage image, Findings findings)
 {
     /// <summary>More do not fit into <see cref="AclLimits.Bytes"/>.</summary>
     public const int MaxRules = 100_000;
@@ -36,76 +36,6 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
 
     /// <summary>Whether the mirror can remember what its source has.</summary>
     public bool Remembers => MetadataVersions.Of(image) >= MetadataVersions.MirroredAccess;
-
-    /// <summary>The rules that a promotion puts in force, by what the mirror remembers. Null if there are none.</summary>
-    /// <param name="topics">Null for the whole mirror.</param>
-    public static async Task<CopyMirroredAcls?> OfPromotionAsync(
-        AdminCall call,
-        MirrorImage asked,
-        IEnumerable<string>? topics,
-        Findings warnings
-    )
-    {
-        if (call.Image.Mirrors.GetValueOrDefault(asked.Name) is not { Access.Rules.IsEmpty: false })
-        {
-            return null;
-        }
-
-        var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Groups));
-        var (lists, _) = await call.Kafka.AskEachAsync(new ListTransactionsRequest());
-        var image = call.Image;
-        var mirror = image.Mirrors.GetValueOrDefault(asked.Name, asked);
-        var source = mirror.Access.Rules;
-        if (missing.Count > 0)
-        {
-            warnings.Note(
-                "acls_unchecked",
-                $"The source's rules may cover groups and transactional ids of node {missing[0]}, which does not answer."
-            );
-        }
-
-        if (
-            source.Any(rule => rule.ResourceType == AclResourceType.TransactionalId)
-            && !call.May(AclOperation.Describe, Resource.TransactionalId(AclRule.Wildcard))
-        )
-        {
-            warnings.Note(
-                "acls_unchecked",
-                "The source's rules may cover transactional ids of this cluster that you may not describe."
-            );
-        }
-
-        // An id that one of the source's rules allows here, or has allowed, is that of an application which has moved.
-        string[] ids =
-        [
-            .. lists
-                .SelectMany(list => list.Response.TransactionStates.Select(state => state.TransactionalId))
-                .Order(StringComparer.Ordinal),
-        ];
-        var ofSource = source
-            .Where(image.Acls.Contains)
-            .Union(Handover.ReturningRules(mirror.Access))
-            .Where(rule =>
-                rule.ResourceType == AclResourceType.TransactionalId && rule.LetsWork() && !rule.IsWildcard()
-            )
-            .SelectMany(rule => rule.Among(ids));
-        var names = new LocalNames(image, mirror, [], reports.SelectMany(r => r.Groups!), ids.Except(ofSource));
-        var scope = new RuleScope(image, mirror, names);
-        var mayHold = topics is null ? _ => true : scope.HoldsWith(source, [.. topics.Order(StringComparer.Ordinal)]);
-        HashSet<AclRule> wanted = [.. scope.Wanted(source, mayHold).Take(MaxRules + 1)];
-        if (wanted.Count > MaxRules)
-        {
-            warnings.Note("acls_refused", $"The rules stay as they are, because they would be more than {MaxRules}.");
-            return null;
-        }
-
-        scope.NoteDifferences(source, wanted, warnings);
-        var (added, removed) = scope.ChangesTo(wanted);
-        // The memory of the source's rules is counted already, and no bound may stop a promotion.
-        return added.Count + removed.Count == 0
-            ? null
-            : new CopyMirroredAcls(Guid.Empty, mirror.Id, [.. added], [.. removed], long.MaxValue);
-    }
 
     /// <param name="coming">The topics that the mirror is about to create.</param>
     public async Task ReadAsync(SourceCluster source, IEnumerable<string> coming, CancellationToken cancellation)
@@ -143,20 +73,19 @@ internal sealed class AccessComparison(AdminCluster cluster, MirrorImage mirror,
             return;
         }
 
-        var (reports, missing) = source.Any(rule => rule.ResourceType == AclResourceType.Group)
-            ? await cluster.ReportsAsync(new ReportRequest(ReportKind.Groups), cancellation)
+        var (groups, missing) = source.Any(rule => rule.ResourceType == AclResourceType.Group)
+            ? await cluster.Nodes.GroupsAsync(cancellation)
             : ([], []);
-        var groups = reports.SelectMany(report => report.Groups!).ToList();
         if (missing.Count > 0)
         {
             // The groups of a node that does not answer keep their rules.
             var named = mirror.Acls.Where(rule => rule.ResourceType == AclResourceType.Group && !rule.IsPattern());
-            var topics = mirror.TopicIds.Take(1).Select(id => new LagReport(image.TopicsById[id].Name, Lags.None));
-            groups.AddRange(named.Select(rule => new GroupReport(rule.ResourceName, Members: 0, [.. topics])));
+            var topics = mirror.TopicIds.Take(1).Select(id => image.TopicsById[id].Name);
+            groups.AddRange(named.Select(rule => new LocalGroup(rule.ResourceName, Members: 0, [.. topics])));
         }
 
         var scope = new RuleScope(image, mirror, new LocalNames(image, mirror, coming, groups, []));
-        var maxBytes = cluster.Backend.Parts.Work.AclBytes;
+        var maxBytes = cluster.Node.Work.AclBytes;
         HashSet<AclRule> wanted = [.. scope.Wanted(source, Remembers ? scope.HoldsNow : _ => true).Take(MaxRules + 1)];
         if (wanted.Count > MaxRules || wanted.Sum(rule => rule.Bytes) > maxBytes / 2)
         {

@@ -28,14 +28,14 @@ internal sealed class Comparison
         SourceCluster source,
         MirrorImage mirror,
         ClusterImage image,
-        AdminCluster cluster,
+        MirrorCluster cluster,
         Findings findings,
         CancellationToken cancellation
     )
     {
-        var parts = cluster.Backend.Parts;
-        var configs = new ConfigRules(image, parts.Configs, hasBucket: parts.NewObjectStore is not null);
-        var rules = new TopicRules(image, mirror, configs, parts.Topics.ReplicationFactor);
+        var parts = cluster.Node;
+        var configs = new ConfigRules(image, parts.Configs, hasBucket: cluster.Core.Backups?.HasBucket == true);
+        var rules = new TopicRules(image, mirror, configs, cluster.Core.Settings.Topics.ReplicationFactor);
         var topics = await source.DescribeAsync(rules.IsWanted, cancellation);
         var (changes, access) = (
             rules.Compare(topics, findings),

@@ -7,12 +7,10 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>What the nodes say of one mirror: each leader of its partitions, and the controller of its last check.</summary>
 internal sealed class CopiedEnds
 {
-    private static readonly TimeSpan ReadingWait = TimeSpan.FromSeconds(20);
-
     private readonly Dictionary<(string, int), CopiedPartition> _partitions = [];
 
     /// <param name="image">Says who leads. A node that has lost a partition may not know that yet.</param>
-    public CopiedEnds(IReadOnlyList<NodeReport> reports, IReadOnlyList<int> missing, ClusterImage image)
+    public CopiedEnds(IReadOnlyList<NodeCopies> reports, IReadOnlyList<int> missing, ClusterImage image)
     {
         Missing = missing;
         Check = reports.Select(r => r.Mirror?.Check).OfType<CheckReport>().MinBy(c => c.AgeMs ?? long.MaxValue);
@@ -38,27 +36,25 @@ internal sealed class CopiedEnds
 
     /// <param name="topics">Null for all of the mirror's.</param>
     public static async Task<CopiedEnds> AskAsync(
-        AdminCluster cluster,
+        MirrorCluster cluster,
         MirrorImage mirror,
         IReadOnlyList<string>? topics,
         CancellationToken cancellation
     )
     {
-        var request = new ReportRequest(ReportKind.Mirror, topics, Mirror: mirror.Name);
-        var (reports, missing) = await cluster.ReportsAsync(request, cancellation);
-        return new CopiedEnds(reports, missing, cluster.Backend.Parts.Metadata.Image);
+        var (reports, missing) = await cluster.Nodes.CopiesAsync(mirror.Name, topics, readsLogs: false, cancellation);
+        return new CopiedEnds(reports, missing, cluster.Node.Metadata.Image);
     }
 
     /// <summary>Also has the leaders read the markers around the savepoint.</summary>
     public static async Task<CopiedEnds> AskWithProducersAsync(
-        AdminCluster cluster,
+        MirrorCluster cluster,
         MirrorImage mirror,
         CancellationToken cancellation
     )
     {
-        var request = new ReportRequest(ReportKind.MirroredTransactions, Mirror: mirror.Name);
-        var (reports, missing) = await cluster.ReportsAsync(request, cancellation, ReadingWait);
-        return new CopiedEnds(reports, missing, cluster.Backend.Parts.Metadata.Image);
+        var (reports, missing) = await cluster.Nodes.CopiesAsync(mirror.Name, topics: null, readsLogs: true, cancellation);
+        return new CopiedEnds(reports, missing, cluster.Node.Metadata.Image);
     }
 
     /// <summary>The same without what the source's own promotion may withdraw.</summary>

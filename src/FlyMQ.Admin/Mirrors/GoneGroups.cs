@@ -7,7 +7,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// Deletes the copies of groups that the source no longer has. It waits long, because a failing source lists no group of a
 /// broker that it has lost. A new controller begins anew. One loop owns it.
 /// </summary>
-internal sealed class GoneGroups(AdminCluster cluster, string mirror, CancellationToken cancellation)
+internal sealed class GoneGroups(MirrorCluster cluster, string mirror, CancellationToken cancellation)
 {
     /// <summary>The wait, unless offsets expire sooner. A controller is likely to last so long.</summary>
     private const long LongestWaitMs = 24 * 3_600_000;
@@ -20,7 +20,7 @@ internal sealed class GoneGroups(AdminCluster cluster, string mirror, Cancellati
     /// <param name="findings">A round with a problem may have missed groups.</param>
     public async Task DropAsync(List<SourceGroup> read, OffsetCopy copy, Func<Task<bool>> isSound, Findings findings)
     {
-        var (parts, time) = (cluster.Backend.Parts, cluster.Backend.Parts.Time);
+        var (parts, time) = (cluster.Node, cluster.Node.Time);
         var there = read.Where(group => group.Offsets.Count > 0).Select(group => group.Id).ToHashSet();
         foreach (var id in there)
         {
@@ -29,19 +29,17 @@ internal sealed class GoneGroups(AdminCluster cluster, string mirror, Cancellati
 
         if (
             findings.Problems.Count > 0
-            || (_lookedAt is { } at && MsSince(at) < parts.Groups.ExpirationCheckIntervalMs)
+            || (_lookedAt is { } at && MsSince(at) < cluster.Core.Settings.Groups.ExpirationCheckIntervalMs)
         )
         {
             return;
         }
 
         var now = (_lookedAt = time.GetTimestamp()).Value;
-        var (reports, _) = await cluster.ReportsAsync(new ReportRequest(ReportKind.Groups), cancellation);
+        var (here, _) = await cluster.Nodes.GroupsAsync(cancellation);
 
         // The source tells no offsets in a topic that it has deleted, and the copy of such a topic keeps its groups.
-        _missingSince = reports
-            .SelectMany(report => report.Groups!)
-            .SelectMany(group => group.Lags, (group, lag) => (group.Id, lag.Topic))
+        _missingSince = here.SelectMany(group => group.Topics, (group, topic) => (group.Id, Topic: topic))
             .GroupBy(each => each.Id, each => each.Topic)
             .Where(topics =>
                 !there.Contains(topics.Key)
@@ -49,7 +47,7 @@ internal sealed class GoneGroups(AdminCluster cluster, string mirror, Cancellati
                 && FollowingGroup.Copies(parts.Metadata.Image, mirror, topics.Key)
             )
             .ToDictionary(topics => topics.Key, topics => _missingSince.GetValueOrDefault(topics.Key, now));
-        var waitMs = Math.Min(LongestWaitMs, parts.Groups.Groups.OffsetsRetentionMs);
+        var waitMs = Math.Min(LongestWaitMs, cluster.Core.Settings.Groups.Groups.OffsetsRetentionMs);
         List<string> gone = [.. _missingSince.Where(since => MsSince(since.Value) > waitMs).Select(since => since.Key)];
         await (gone.Count > 0 && await isSound() ? copy.DropAsync(gone) : Task.CompletedTask);
 

@@ -19,7 +19,7 @@ internal sealed class LocalNames
         ClusterImage image,
         MirrorImage mirror,
         IEnumerable<string> coming,
-        IEnumerable<GroupReport> groups,
+        IEnumerable<LocalGroup> groups,
         IEnumerable<string> transactionalIds
     )
     {
@@ -52,7 +52,7 @@ internal sealed class LocalNames
             .ToHashSet();
         foreach (var parts in groups.GroupBy(group => group.Id))
         {
-            var read = parts.SelectMany(part => part.Lags).Select(lag => lag.Topic).Where(topics.ContainsKey).ToList();
+            var read = parts.SelectMany(part => part.Topics).Where(topics.ContainsKey).ToList();
             if (read.Count > 0 || parts.Any(part => part.Members > 0))
             {
                 var isOwn =

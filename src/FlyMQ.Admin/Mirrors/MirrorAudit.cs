@@ -1,5 +1,4 @@
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Apis.Security;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -33,8 +32,8 @@ internal static class MirrorAudit
 
         var origin = call.Caller.Origin(call.Caller.ClientId) with { Api = call.Route };
         var happened = new AuditEvent(AuditType.MirrorChange, origin, $"Mirror:{mirror}", action) { Changes = changes };
-        List<AuditEvent> events = [happened, .. EventsOf(call.Image, addedRules ?? [], removedRules ?? [], origin)];
-        if (call.Parts.Audit.ProblemOfSize(events) is not null && events.Count > 1)
+        List<AuditEvent> events = [happened, .. RuleEvents.Of(call.Image, addedRules ?? [], removedRules ?? [], origin)];
+        if (call.Node.Audit.ProblemOfSize(events) is not null && events.Count > 1)
         {
             events =
             [
@@ -45,7 +44,7 @@ internal static class MirrorAudit
             ];
         }
 
-        var audited = new AuditedChanges(call.Parts.Metadata, call.Parts.Audit);
+        var audited = new AuditedChanges(call.Node.Metadata, call.Node.Audit);
         var result = await (
             command is null
                 ? audited.RecordUnchangedAsync(events, call.Aborted)
@@ -58,24 +57,6 @@ internal static class MirrorAudit
             result.Message
         );
     }
-
-    /// <summary>The events of a change of rules. A rule that was deleted here is only forgotten.</summary>
-    public static List<AuditEvent> EventsOf(
-        ClusterImage image,
-        IEnumerable<AclRule> added,
-        IEnumerable<AclRule> removed,
-        AuditOrigin by
-    ) =>
-        [
-            .. AclChanges.EventsOf(
-                removed.Where(image.Acls.Contains),
-                AclOperation.Delete,
-                by,
-                before: true,
-                after: false
-            ),
-            .. AclChanges.EventsOf(added, AclOperation.Create, by, before: false, after: true),
-        ];
 
     /// <summary>The settings that differ, without the sealed ones.</summary>
     /// <param name="before">Null for a new mirror.</param>

@@ -13,7 +13,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>Makes the changes of one <see cref="Comparison"/>. The audit trail has them under the mirror's name.</summary>
 /// <param name="findings">Takes what this cluster refuses.</param>
 internal sealed class MirrorChanges(
-    AdminBackend backend,
+    MirrorCluster cluster,
     MirrorImage mirror,
     Findings findings,
     CancellationToken cancellation
@@ -21,10 +21,10 @@ internal sealed class MirrorChanges(
 {
     private const int ItemsOfCommand = 200;
 
-    private readonly AuditedChanges _changes = new(backend.Parts.Metadata, backend.Parts.Audit);
+    private readonly AuditedChanges _changes = new(cluster.Node.Metadata, cluster.Node.Audit);
     private readonly AuditOrigin _origin = new(User: null, ClientIp: null, ClientId: $"flymq-mirror-{mirror.Name}");
 
-    private ClusterImage Image => backend.Parts.Metadata.Image;
+    private ClusterImage Image => cluster.Node.Metadata.Image;
 
     /// <summary>True if this cluster has refused a change.</summary>
     public bool HasFailed { get; private set; }
@@ -77,7 +77,7 @@ internal sealed class MirrorChanges(
             ? Task.CompletedTask
             : ProposeAsync(
                 command,
-                MirrorAudit.EventsOf(Image, command.Added, command.Removed, _origin),
+                RuleEvents.Of(Image, command.Added, command.Removed, _origin),
                 "the access rules"
             );
 
@@ -131,11 +131,11 @@ internal sealed class MirrorChanges(
     private Task CreateAsync(TopicChanges changes)
     {
         List<NewMirroredTopic> topics = [];
-        var keepsIds = MetadataVersions.Of(backend.Parts.Metadata.Image) >= MetadataVersions.MirroredShares;
+        var keepsIds = MetadataVersions.Of(cluster.Node.Metadata.Image) >= MetadataVersions.MirroredShares;
         var added = 0;
         foreach (var (source, configs) in changes.New)
         {
-            if (Place(source.Name, source.Partitions, backend.Parts.Topics.ReplicationFactor, added) is { } placed)
+            if (Place(source.Name, source.Partitions, cluster.Core.Settings.Topics.ReplicationFactor, added) is { } placed)
             {
                 topics.Add(
                     new(new NewTopic(Guid.NewGuid(), source.Name, false, placed, configs), source.Id)
@@ -147,7 +147,7 @@ internal sealed class MirrorChanges(
             }
         }
 
-        var nowMs = backend.Parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return ProposeEachAsync(
             topics,
             some => new CreateMirroredTopics(Guid.NewGuid(), mirror.Id, nowMs, [.. some]),
@@ -187,7 +187,7 @@ internal sealed class MirrorChanges(
     /// <param name="added">The partitions that this round has placed before.</param>
     private ImmutableArray<ImmutableArray<int>>? Place(string topic, int partitions, int replicas, int added)
     {
-        if (backend.Local.RefusalOf(added + partitions, backend.Parts.Metadata.Limits) is { } refusal)
+        if (cluster.Core.Local.RefusalOf(added + partitions, cluster.Node.Metadata.Limits) is { } refusal)
         {
             Check(refusal, topic, topic);
             return null;
@@ -208,7 +208,7 @@ internal sealed class MirrorChanges(
         var news = new MirroredPartition { Stop = new MirrorStop(MirrorStopKind.TopicRecreated, text) };
         var reports = topic.Partitions.Select((p, i) => new MirrorReport(new(topic.Id, i), p.LeaderEpoch, news));
         var command = new ReportMirroredPartitions(Guid.NewGuid(), [.. reports]);
-        Check((await backend.Parts.Metadata.ProposeAsync(command, cancellation)).OutcomeOf(0), topic.Name, topic.Name);
+        Check((await cluster.Node.Metadata.ProposeAsync(command, cancellation)).OutcomeOf(0), topic.Name, topic.Name);
     }
 
     private async Task ProposeEachAsync<T>(

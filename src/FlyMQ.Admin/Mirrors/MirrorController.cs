@@ -6,7 +6,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// <summary>Runs a <see cref="MirrorLoop"/> for each mirror, and a <see cref="SourceWatch"/> once it has promoted topics. Without mirrors it only follows the image.</summary>
 internal sealed class MirrorController : IAsyncDisposable
 {
-    private readonly AdminCluster _cluster;
+    private readonly MirrorCluster _cluster;
     private readonly CancellationTokenSource _stopping = new();
     private readonly IDisposable _subscription;
 
@@ -14,10 +14,10 @@ internal sealed class MirrorController : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<(Guid Mirror, bool IsWatch), Task> _loops = [];
 
-    public MirrorController(AdminCluster cluster)
+    public MirrorController(MirrorCluster cluster)
     {
         _cluster = cluster;
-        _subscription = cluster.Backend.Parts.Metadata.Subscribe(OnChange);
+        _subscription = cluster.Node.Metadata.Subscribe(OnChange);
     }
 
     /// <summary>May be called again.</summary>

@@ -11,7 +11,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// Lets the topics, schemas, rules, quotas and offsets of one mirror follow, while this node is the controller. It ends with the
 /// mirror's promotion or deletion. Touched by its own task only.
 /// </summary>
-internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
+internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
 {
     private const int TickMs = 1000,
         FailureMs = 5000,
@@ -27,7 +27,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     /// <summary>A registry is left alone for so many times as long as its reading has taken.</summary>
     private const int RestOfRegistry = 20;
 
-    private readonly MirrorControlEvents _events = new(cluster.Backend.Parts.Loggers.CreateLogger("FlyMQ.Mirrors"));
+    private readonly MirrorControlEvents _events = new(cluster.Node.Loggers.CreateLogger("FlyMQ.Mirrors"));
     private SourceCluster? _source;
     private OffsetHold<List<SourceGroup>>? _hold;
     private GoneGroups? _gone;
@@ -43,23 +43,23 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     private long? _answeredAt;
     private HashSet<(string Reason, string? Topic)> _logged = [];
 
-    private BrokerParts Parts => cluster.Backend.Parts;
+    private NodeContext Node => cluster.Node;
 
     private MirrorImage? Mirror =>
-        Parts.Metadata.Image.Mirrors.GetValueOrDefault(name) is { IsPromoted: false } found && found.Id == id
+        Node.Metadata.Image.Mirrors.GetValueOrDefault(name) is { IsPromoted: false } found && found.Id == id
             ? found
             : null;
 
     public async Task RunAsync()
     {
         var follower = new SchemaFollower(cluster, name, id);
-        cluster.Backend.Broker.SchemaCopies.Set(id, follower);
+        cluster.Mirrors.SchemaCopies.Set(id, follower);
         try
         {
             while (Mirror is { } mirror)
             {
                 await TickAsync(mirror, follower);
-                await Task.Delay(TimeSpan.FromMilliseconds(TickMs), Parts.Time, stopping);
+                await Task.Delay(TimeSpan.FromMilliseconds(TickMs), Node.Time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -68,7 +68,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         }
         finally
         {
-            cluster.Backend.Broker.SchemaCopies.Set(id, null);
+            cluster.Mirrors.SchemaCopies.Set(id, null);
             await follower.DisposeAsync();
             await ((Task)_schemaRound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -79,12 +79,12 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         _source?.Dispose();
         (_source, _hold, _comparison, _offsets) = (null, null, Round.Due, Round.Due);
         _gone = null;
-        cluster.Backend.Broker.MirrorChecks.Set(id, null);
+        cluster.Mirrors.Checks.Set(id, null);
     }
 
     private async Task TickAsync(MirrorImage mirror, SchemaFollower follower)
     {
-        if (mirror.Settings.IsPaused || Parts.Metadata.LeaderId != Parts.NodeId)
+        if (mirror.Settings.IsPaused || Node.Metadata.LeaderId != Node.NodeId)
         {
             Dispose();
             return;
@@ -111,7 +111,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
     /// <param name="run">Returns the pause after it, in milliseconds.</param>
     private async Task<Round> RunIfDueAsync(Round last, Func<Findings, Task<int>> run)
     {
-        if (Parts.Time.GetElapsedTime(last.EndedAt).TotalMilliseconds < last.PauseMs)
+        if (Node.Time.GetElapsedTime(last.EndedAt).TotalMilliseconds < last.PauseMs)
         {
             return last;
         }
@@ -125,11 +125,11 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         {
             // Whatever a source answers, this cluster has to go on.
             _events.RoundFailed(name, error);
-            findings.Problem("round_failed", $"A round has failed. The log of node {Parts.NodeId} says why.");
+            findings.Problem("round_failed", $"A round has failed. The log of node {Node.NodeId} says why.");
             pauseMs = LongestComparisonMs;
         }
 
-        return new Round(findings, Parts.Time.GetTimestamp(), pauseMs);
+        return new Round(findings, Node.Time.GetTimestamp(), pauseMs);
     }
 
     private async Task<int> CompareAsync(Findings findings)
@@ -140,7 +140,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         }
 
         // The offsets wait for a source that has proved its id.
-        var source = _source ?? MirrorSources.Open(before, Parts);
+        var source = _source ?? MirrorSources.Open(before, cluster);
         _source = null;
         try
         {
@@ -153,14 +153,14 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
             throw;
         }
 
-        var image = Parts.Metadata.Image;
+        var image = Node.Metadata.Image;
         if (image.Mirrors.GetValueOrDefault(name) is not { } mirror || mirror.Id != id)
         {
             return 0;
         }
 
         var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
-        var changes = new MirrorChanges(cluster.Backend, mirror, findings, stopping);
+        var changes = new MirrorChanges(cluster, mirror, findings, stopping);
         var mayTake = !comparison.HasChanges || await IsSoundAsync(mirror, findings);
         await (mayTake ? changes.MakeAsync(comparison) : Task.CompletedTask);
         await changes.StopRecreatedAsync(comparison.Topics);
@@ -180,17 +180,17 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
             return FailureMs;
         }
 
-        var began = Parts.Time.GetTimestamp();
+        var began = Node.Time.GetTimestamp();
         var (problems, notes) = await follower.CopyAsync(stopping);
         findings.AddRange(problems, notes);
         return problems.Any(Findings.MayPass)
             ? FailureMs
-            : (int)Math.Min(Parts.Time.GetElapsedTime(began).TotalMilliseconds * RestOfRegistry, LongestSchemasMs);
+            : (int)Math.Min(Node.Time.GetElapsedTime(began).TotalMilliseconds * RestOfRegistry, LongestSchemasMs);
     }
 
     private async Task<int> CopyOffsetsAsync(Findings findings)
     {
-        var image = Parts.Metadata.Image;
+        var image = Node.Metadata.Image;
         if (image.Mirrors.GetValueOrDefault(name) is not { } mirror || mirror.Id != id)
         {
             return 0;
@@ -232,7 +232,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
 
         // Coordinators load and leaders move all the time.
         var lasting = problems.FindAll(problem => problem.Reason != Findings.Busy);
-        var image = Parts.Metadata.Image;
+        var image = Node.Metadata.Image;
         var hasStops = (Mirror?.TopicIds ?? []).Any(topic =>
             image.TopicOrNull(topic)?.Mirror is { IsPromoting: false, Partitions.IsEmpty: false } mark
             && mark.Partitions.Values.Any(partition => partition.Stop is not null)
@@ -241,7 +241,7 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
         {
             IsFailing = hasStops || lasting.Count > 0,
         };
-        cluster.Backend.Broker.MirrorChecks.Set(id, check);
+        cluster.Mirrors.Checks.Set(id, check);
         if (lasting.Find(problem => !_logged.Contains((problem.Reason, problem.Topic))) is { } first)
         {
             _events.Problems(name, lasting.Count, first.Summary);

@@ -37,7 +37,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             source,
             image.Mirrors[mirror.Name],
             image,
-            call.Cluster,
+            call.Cluster.Mirrors,
             _findings,
             aborted
         );
@@ -191,13 +191,13 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
     private async Task CheckCapacityAsync(List<PlannedTopic> topics, long? bytes)
     {
         var partitions = topics.Sum(topic => topic.Partitions);
-        if (call.Cluster.Backend.Local.RefusalOf(partitions, call.Parts.Metadata.Limits) is var (_, refusal))
+        if (call.Cluster.Backend.Local.RefusalOf(partitions, call.Node.Metadata.Limits) is var (_, refusal))
         {
             _findings.Problem("cluster_refuses", refusal);
         }
 
         var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Status));
-        var needed = bytes * call.Parts.Topics.ReplicationFactor;
+        var needed = bytes * call.Settings.Topics.ReplicationFactor;
         var free = reports.Sum(report => Math.Max(0, report.Status!.Disk.FreeBytes - report.Status.MinFreeBytes));
         if (missing.Count == 0 && needed > free)
         {
@@ -207,7 +207,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
 
     private void NoteDifferences(List<PlannedTopic> topics, List<SourceGroup> groups)
     {
-        var replicas = call.Parts.Topics.ReplicationFactor;
+        var replicas = call.Settings.Topics.ReplicationFactor;
         var others = topics.FindAll(topic => source.Topics[topic.Name].Partitions[0].ReplicaNodes.Count != replicas);
         if (others is [var first, ..])
         {
@@ -223,7 +223,7 @@ internal sealed class MirrorPlanner(AdminCall call, SourceCluster source, Mirror
             _findings.Note("config_without_effect", $"{key} is copied, and has no effect in FlyMQ.");
         }
 
-        OffsetCopy.Compare(groups, call.Parts, name => topics.Exists(topic => topic.Name == name), _findings);
+        OffsetCopy.Compare(groups, call.Cluster.Mirrors, name => topics.Exists(topic => topic.Name == name), _findings);
 
         _findings.Note(
             "visibility",

@@ -9,10 +9,10 @@ namespace FlyMQ.Admin.Mirrors;
 internal static class MirrorSources
 {
     /// <exception cref="RefusedException">They cannot be decrypted.</exception>
-    public static MirrorSource SettingsOf(MirrorImage mirror, BrokerParts parts) =>
-        parts.SourceSeal.Open(mirror.Settings.SealedConnection, parts.Metadata.Image.Secret);
+    public static MirrorSource SettingsOf(MirrorImage mirror, MirrorCluster cluster) =>
+        cluster.Mirrors.Seal.Open(mirror.Settings.SealedConnection, cluster.Node.Metadata.Image.Secret);
 
     /// <inheritdoc cref="SettingsOf"/>
-    public static SourceCluster Open(MirrorImage mirror, BrokerParts parts) =>
-        new(SettingsOf(mirror, parts), mirror.Name, mirror.SourceClusterId, parts);
+    public static SourceCluster Open(MirrorImage mirror, MirrorCluster cluster) =>
+        new(SettingsOf(mirror, cluster), mirror.Name, mirror.SourceClusterId, cluster);
 }

@@ -16,7 +16,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// </summary>
 /// <param name="topics">The topics whose offsets follow.</param>
 internal sealed class OffsetCopy(
-    AdminCluster cluster,
+    MirrorCluster cluster,
     SourceCluster source,
     MirrorImage mirror,
     IEnumerable<TopicImage> topics,
@@ -33,19 +33,19 @@ internal sealed class OffsetCopy(
 
     private List<SourceGroup> _newest = [];
 
-    private ClusterImage Image => cluster.Backend.Parts.Metadata.Image;
+    private ClusterImage Image => cluster.Node.Metadata.Image;
 
     /// <summary>Notes what of some groups stays behind.</summary>
     /// <param name="isMirrored">Whether a topic is the mirror's, or is to become it.</param>
     /// <returns>The changes that their keys need here.</returns>
     public static List<ConfigChange> Compare(
         IEnumerable<SourceGroup> groups,
-        BrokerParts parts,
+        MirrorCluster cluster,
         Func<string, bool> isMirrored,
         Findings findings
     )
     {
-        var image = parts.Metadata.Image;
+        var (parts, image) = (cluster.Node, cluster.Node.Metadata.Image);
         var lacking = MetadataVersions.Lacking(image, MetadataVersions.MirroredShares, "That");
         var rules = new GroupKeyRules(image, parts.Configs, isMirrored, parts.Authorizer is not null, findings);
         List<ConfigChange> changes = [];
@@ -87,7 +87,7 @@ internal sealed class OffsetCopy(
 
     public async Task<List<SourceGroup>> ReadAsync()
     {
-        var stamp = cluster.Backend.MirroredGroups.Stamps.Next();
+        var stamp = cluster.Mirrors.Groups.Stamps.Next();
         var groups = await source.GroupsAsync(mirror.Settings.GroupPattern, IsCopied, findings, cancellation);
         return _newest = groups.ConvertAll(group => group with { ReadAtMs = stamp });
     }
@@ -162,10 +162,10 @@ internal sealed class OffsetCopy(
         var waiting = shares
             .Where(c => c.Error is not (ErrorCode.None or ErrorCode.NonEmptyGroup))
             .Select(c => c.Group);
-        var changes = Compare(newest.ExceptBy(waiting, group => group.Id), cluster.Backend.Parts, IsMirrored, findings);
+        var changes = Compare(newest.ExceptBy(waiting, group => group.Id), cluster, IsMirrored, findings);
         if (Image.Mirrors.GetValueOrDefault(mirror.Name) is { IsPromoted: false })
         {
-            await new MirrorChanges(cluster.Backend, mirror, findings, cancellation).ConfigureGroupsAsync(changes);
+            await new MirrorChanges(cluster, mirror, findings, cancellation).ConfigureGroupsAsync(changes);
         }
     }
 
@@ -311,7 +311,7 @@ internal sealed class OffsetCopy(
             );
         }
 
-        cluster.Backend.MirroredGroups.Stamps.Note(commits.Max(commit => commit.OvertakenBy) ?? 0);
+        cluster.Mirrors.Groups.Stamps.Note(commits.Max(commit => commit.OvertakenBy) ?? 0);
         return commits;
     }
 
@@ -324,7 +324,7 @@ internal sealed class OffsetCopy(
             return null;
         }
 
-        var prepared = await cluster.Backend.MirroredGroups.PrepareAsync(cancellation);
+        var prepared = await cluster.Mirrors.Groups.PrepareAsync(cancellation);
         if (prepared != ErrorCode.None)
         {
             findings.Problem(Findings.Busy, $"{TopicNames.ConsumerOffsets} cannot be created: {prepared.KafkaName()}.");
@@ -338,12 +338,12 @@ internal sealed class OffsetCopy(
     private bool IsSound(SourceOffset offset) =>
         _topics.GetValueOrDefault(offset.Topic) is { } topic
         && topic.PartitionOrNull(offset.Partition) is not null
-        && cluster.Backend.Parts.Metadata.Image.TopicOrNull(topic.Id)?.Mirror is { } now
+        && cluster.Node.Metadata.Image.TopicOrNull(topic.Id)?.Mirror is { } now
         && !SavepointRules.IsInDoubt(now[offset.Partition]);
 
     private int CoordinatorOf(string group) =>
-        cluster.Backend.ShardOf(group) is { } shard
-            ? cluster.Backend.Parts.Metadata.Image.Topics[TopicNames.ConsumerOffsets].Partitions[shard].Leader
+        cluster.Core.Groups.PartitionOf(group) is { } shard
+            ? cluster.Node.Metadata.Image.Topics[TopicNames.ConsumerOffsets].Partitions[shard].Leader
             : PartitionImage.NoLeader;
 
     private async Task<List<MirroredCommit>> SendAsync(IEnumerable<MirroredGroup> pieces)
@@ -358,11 +358,10 @@ internal sealed class OffsetCopy(
         var isAway = ofNode.Key == PartitionImage.NoLeader;
         foreach (var some in ofNode.Chunk(CommitsOfRequest))
         {
-            var request = new ReportRequest(ReportKind.MirroredOffsets, Offsets: some);
-            var report = isAway ? null : await cluster.ReportAsync(ofNode.Key, request, cancellation);
-            isAway = report is null;
+            var taken = isAway ? null : await cluster.Nodes.CommitAsync(ofNode.Key, some, cancellation);
+            isAway = taken is null;
             commits.AddRange(
-                report?.Commits ?? some.Select(g => new MirroredCommit(g.Id, ErrorCode.CoordinatorNotAvailable, []))
+                taken ?? some.Select(g => new MirroredCommit(g.Id, ErrorCode.CoordinatorNotAvailable, []))
             );
         }
 

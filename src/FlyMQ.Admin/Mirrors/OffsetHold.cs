@@ -11,7 +11,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// A new controller begins anew. One loop owns it.
 /// </summary>
 /// <typeparam name="T">The positions that one round has read.</typeparam>
-internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken cancellation)
+internal sealed class OffsetHold<T>(MirrorCluster cluster, CancellationToken cancellation)
     where T : class
 {
     private const int Looks = 4;
@@ -36,9 +36,9 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
     /// <summary>The last call has begun to wait for partitions that are not here yet.</summary>
     public bool HasMetNewPartitions { get; private set; }
 
-    private TimeProvider Time => cluster.Backend.Parts.Time;
+    private TimeProvider Time => cluster.Node.Time;
 
-    private ClusterImage Image => cluster.Backend.Parts.Metadata.Image;
+    private ClusterImage Image => cluster.Node.Metadata.Image;
 
     /// <summary>Takes positions that have just been read.</summary>
     /// <returns>The newest ones that may be written now: these, earlier ones, or none.</returns>
@@ -204,7 +204,7 @@ internal sealed class OffsetHold<T>(AdminCluster cluster, CancellationToken canc
         }
 
         var command = new SaveMirroredTopics(Guid.NewGuid(), mirror.Id, isProven, [.. all]);
-        var result = await cluster.Backend.Parts.Metadata.ProposeAsync(command, cancellation);
+        var result = await cluster.Node.Metadata.ProposeAsync(command, cancellation);
         if (!result.IsOk)
         {
             findings.Problem(Findings.Busy, $"The mirror's savepoint is not stored. {result.Message}");

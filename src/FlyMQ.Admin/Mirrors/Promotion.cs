@@ -63,7 +63,7 @@ internal sealed class Promotion
 
     private bool IsWhole => _body.Topics is null;
 
-    private AdminCluster Cluster => _call.Cluster;
+    private MirrorCluster Cluster => _call.Cluster.Mirrors;
 
     private bool HasSavepoints => MetadataVersions.Of(_image) >= MetadataVersions.MirrorSavepoints;
 
@@ -102,7 +102,7 @@ internal sealed class Promotion
             Ends = HasSavepoints ? [.. _topics.Select(topic => KeyValuePair.Create(topic.Name, EndsOf(topic)))] : [],
             Kept = _withdrawal?.Kept,
             SavepointRevision = _withdrawal?.Revision ?? 0,
-            Rules = await AccessComparison.OfPromotionAsync(_call, _mirror, IsWhole ? null : _names, _warnings),
+            Rules = await PromotedRules.OfAsync(_call, _mirror, IsWhole ? null : _names, _warnings),
         };
         try
         {
@@ -173,7 +173,7 @@ internal sealed class Promotion
         {
             await findings.TryAsync(async () =>
             {
-                using var source = MirrorSources.Open(_mirror, _call.Parts);
+                using var source = MirrorSources.Open(_mirror, _call.Cluster.Mirrors);
                 waiting = await WatchAsync(source, findings);
             });
         }
@@ -204,7 +204,7 @@ internal sealed class Promotion
         // A group's output may lie in a topic that stays.
         var hasOutput = !IsWhole && before.Groups.Any(group => group.Offsets.Count > 0);
         var output = hasOutput ? await source.WantedEndsAsync(_image, _mirror, except: names, aborted) : [];
-        await Task.Delay(TimeSpan.FromSeconds(_body.QuietSeconds), _call.Parts.Time, aborted);
+        await Task.Delay(TimeSpan.FromSeconds(_body.QuietSeconds), _call.Node.Time, aborted);
 
         // The order matters: offsets are written only if the copy has all that the source had after they were read, and
         // the source's ends are the last word.
@@ -299,7 +299,7 @@ internal sealed class Promotion
     /// <summary>Waits a little for the leaders.</summary>
     private async Task<List<MirrorFinding>> FinishAsync()
     {
-        var (time, findings) = (_call.Parts.Time, new Findings());
+        var (time, findings) = (_call.Node.Time, new Findings());
         List<TopicImage> left;
         for (var began = time.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(20), time, _call.Aborted))
         {

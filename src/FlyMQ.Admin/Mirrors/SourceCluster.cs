@@ -34,9 +34,9 @@ internal sealed class SourceCluster : IDisposable
 
     /// <param name="clusterId">The id that the source must have. Null to take the first one that it tells.</param>
     /// <exception cref="FormatException">The settings cannot be used.</exception>
-    public SourceCluster(MirrorSource source, string mirror, string? clusterId, BrokerParts parts)
+    public SourceCluster(MirrorSource source, string mirror, string? clusterId, MirrorCluster cluster)
     {
-        (MaxTopics, MaxOffsetBytes) = (parts.Metadata.Limits.Partitions, parts.Groups.OffsetMemoryBytes / 2);
+        (MaxTopics, MaxOffsetBytes) = (cluster.Node.Metadata.Limits.Partitions, cluster.Core.Settings.Groups.OffsetMemoryBytes / 2);
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
         _given = BrokerAddress.ParseList(source.Bootstrap);
         _bootstrap = new ClusterClient(_given, _settings);

@@ -19,7 +19,7 @@ internal static class SourceHistory
     /// <inheritdoc cref="DoubtAsync"/>
     /// <returns>False, and a problem, if nothing may be taken.</returns>
     public static async Task<bool> IsSoundAsync(
-        AdminCluster cluster,
+        MirrorCluster cluster,
         SourceCluster? source,
         MirrorImage mirror,
         Findings findings,
@@ -34,19 +34,19 @@ internal static class SourceHistory
     /// <param name="source">It has been refreshed. Null to connect for this call.</param>
     /// <returns>Why nothing may be taken; null if it may.</returns>
     public static async Task<MirrorFinding?> DoubtAsync(
-        AdminCluster cluster,
+        MirrorCluster cluster,
         SourceCluster? source,
         MirrorImage mirror,
         CancellationToken cancellation
     )
     {
-        var (parts, failure) = (cluster.Backend.Parts, new Findings());
+        var (parts, failure) = (cluster.Node, new Findings());
         MirrorFinding? doubt = null;
         if (Copying() is [_, ..] topics)
         {
             await failure.TryAsync(async () =>
             {
-                using var opened = source is null ? MirrorSources.Open(mirror, parts) : null;
+                using var opened = source is null ? MirrorSources.Open(mirror, cluster) : null;
                 await (opened?.RefreshAsync(cancellation) ?? Task.CompletedTask);
                 var asked = source ?? opened!;
                 var copied = await CopiedEnds.AskAsync(cluster, mirror, topics.ConvertAll(t => t.Name), cancellation);

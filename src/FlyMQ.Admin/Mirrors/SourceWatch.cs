@@ -14,7 +14,7 @@ namespace FlyMQ.Admin.Mirrors;
 /// Counts the records that a source has and the promoted topics lack, also in topics that it has created since. It runs while
 /// this node is the controller and until the mirror is deleted. Touched by its own task only.
 /// </summary>
-internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
+internal sealed class SourceWatch(MirrorCluster cluster, string name, Guid id, CancellationToken stopping) : IDisposable
 {
     private const int ShortestPauseMs = 2000,
         FailureMs = 10_000,
@@ -22,25 +22,25 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
         MsOfPartition = 5,
         BytesOfFetch = 1 << 20;
 
-    private readonly MirrorControlEvents _events = new(cluster.Backend.Parts.Loggers.CreateLogger("FlyMQ.Mirrors"));
+    private readonly MirrorControlEvents _events = new(cluster.Node.Loggers.CreateLogger("FlyMQ.Mirrors"));
     private readonly Dictionary<(string Topic, int Partition), Surplus> _partitions = [];
     private SourceCluster? _source;
     private long _revision;
 
-    private BrokerParts Parts => cluster.Backend.Parts;
+    private NodeContext Node => cluster.Node;
 
     public async Task RunAsync()
     {
         try
         {
-            while (Parts.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
+            while (Node.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
             {
                 await TickAsync(mirror);
                 var pauseMs = (long)_partitions.Count * MsOfPartition;
                 var pause = TimeSpan.FromMilliseconds(
                     Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
                 );
-                await Task.Delay(pause, Parts.Time, stopping);
+                await Task.Delay(pause, Node.Time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -53,7 +53,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
     {
         Disconnect();
         _partitions.Clear();
-        cluster.Backend.Broker.MirrorChecks.SetUncopied(id, []);
+        cluster.Mirrors.Checks.SetUncopied(id, []);
     }
 
     private void Disconnect()
@@ -64,7 +64,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
 
     private async Task TickAsync(MirrorImage mirror)
     {
-        if (Parts.Metadata.LeaderId != Parts.NodeId)
+        if (Node.Metadata.LeaderId != Node.NodeId)
         {
             Dispose();
             return;
@@ -77,7 +77,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
 
         try
         {
-            (_source, _revision) = (_source ?? MirrorSources.Open(mirror, Parts), mirror.Revision);
+            (_source, _revision) = (_source ?? MirrorSources.Open(mirror, cluster), mirror.Revision);
             await LookAsync(_source, mirror);
         }
         catch (Exception error) when (Findings.IsOfSource(error))
@@ -91,7 +91,7 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
             Disconnect();
         }
 
-        cluster.Backend.Broker.MirrorChecks.SetUncopied(
+        cluster.Mirrors.Checks.SetUncopied(
             id,
             [
                 .. from partition in _partitions
@@ -166,8 +166,8 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
 
     private async Task LookAsync(SourceCluster source, MirrorImage mirror)
     {
-        await source.RefreshAsync(stopping, copiesOf: Parts.Metadata.Image.ClusterIdText);
-        var topics = Watched(source, mirror, Parts.Metadata.Image);
+        await source.RefreshAsync(stopping, copiesOf: Node.Metadata.Image.ClusterIdText);
+        var topics = Watched(source, mirror, Node.Metadata.Image);
         var gone = _partitions.Where(p => topics.GetValueOrDefault(p.Key.Topic)?.SourceTopicId != p.Value.TopicId);
         gone.ToList().ForEach(partition => _partitions.Remove(partition.Key));
         var led = topics.Keys.Where(topic => source.Topics[topic].Partitions.TrueForAll(p => p.LeaderId >= 0));

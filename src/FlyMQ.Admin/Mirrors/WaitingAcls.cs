@@ -9,9 +9,9 @@ namespace FlyMQ.Admin.Mirrors;
 /// The rules that a promotion of this cluster's mirrors would put in force. A mirror of this cluster gets them with those
 /// that hold, so the end of a chain has the patterns and the transactional ids. Safe to use from any thread.
 /// </summary>
-internal sealed class WaitingAcls(AdminCluster cluster)
+internal sealed class WaitingAcls(MirrorCluster cluster)
 {
-    private ClusterImage Image => cluster.Backend.Parts.Metadata.Image;
+    private ClusterImage Image => cluster.Node.Metadata.Image;
 
     /// <param name="asker">The id of the mirror's cluster. Its own rules do not return to it.</param>
     public async Task<List<AclRule>> ForAsync(string asker, CancellationToken cancellation)
@@ -19,12 +19,12 @@ internal sealed class WaitingAcls(AdminCluster cluster)
         var coversGroups = Image
             .Mirrors.Values.Where(IsTold)
             .Any(mirror => mirror.Access.Rules.Any(rule => rule.ResourceType == AclResourceType.Group));
-        var (reports, _) = coversGroups
+        var (groups, _) = coversGroups
             ? await cluster
-                .ReportsAsync(new ReportRequest(ReportKind.Groups), cancellation)
+                .Nodes.GroupsAsync(cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
             : ([], []);
-        return Of(Image, IsTold, reports.SelectMany(report => report.Groups!));
+        return Of(Image, IsTold, groups);
 
         bool IsTold(MirrorImage mirror) =>
             mirror is { IsPromoted: false, Access.Rules.IsEmpty: false } && mirror.SourceClusterId != asker;
@@ -33,10 +33,10 @@ internal sealed class WaitingAcls(AdminCluster cluster)
     private static List<AclRule> Of(
         ClusterImage image,
         Func<MirrorImage, bool> isTold,
-        IEnumerable<GroupReport> groups
+        IEnumerable<LocalGroup> groups
     ) => [.. image.Mirrors.Values.Where(isTold).SelectMany(mirror => Of(mirror, image, groups))];
 
-    private static List<AclRule> Of(MirrorImage mirror, ClusterImage image, IEnumerable<GroupReport> groups)
+    private static List<AclRule> Of(MirrorImage mirror, ClusterImage image, IEnumerable<LocalGroup> groups)
     {
         // The mirror's user may list no transactional ids, so this cluster's own are known by their rules.
         var ids = image

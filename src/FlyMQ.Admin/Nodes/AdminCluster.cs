@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
+using FlyMQ.Admin.Mirrors;
 using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Registry;
 using FlyMQ.Broker;
@@ -34,18 +35,19 @@ internal sealed class AdminCluster : IAsyncDisposable
     /// <param name="startSweeper">Starts what tidies up after moves. Only a node of a cluster calls it.</param>
     public AdminCluster(
         AdminBackend backend,
+        AdminFeatures features,
         BrokerWatch watch,
         TrailChecker? trail,
-        Func<BrokerParts, AdminEvents, IAsyncDisposable> startSweeper,
+        Func<NodeContext, AdminEvents, IAsyncDisposable> startSweeper,
         AdminEvents events
     )
     {
-        (Backend, _events, HasTrail) = (backend, events, trail is not null);
+        (Backend, Features, _events, HasTrail) = (backend, features, events, trail is not null);
         _history = new History(backend, events);
-        _reporter = new NodeReporter(backend, watch, _history, trail);
-        if (backend.Parts.Nodes is { } nodes)
+        _reporter = new NodeReporter(backend, features, watch, _history, trail);
+        if (backend.Node.Nodes is { } nodes)
         {
-            _sweeper = startSweeper(backend.Parts, events);
+            _sweeper = startSweeper(backend.Node, events);
             nodes.Serve(NodeApi.AdminRequest, new ForwardedRequests(backend).HandleAsync);
             nodes.Serve(NodeApi.AdminReport, HandleReportAsync);
         }
@@ -58,15 +60,19 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     public AdminBackend Backend { get; }
 
+    public AdminFeatures Features { get; }
+
+    public MirrorCluster Mirrors => field ??= new(Features.Mirrors, new MirrorNodes(this), Registry);
+
     /// <summary>This node's samples.</summary>
     public History History => _history;
 
     public bool HasTrail { get; }
 
-    public int NodeId => Backend.Parts.NodeId;
+    public int NodeId => Backend.Node.NodeId;
 
     /// <summary>The ids of all nodes, in order. Nodes come and go.</summary>
-    public IReadOnlyList<int> Nodes => [.. (Backend.Parts.Nodes?.Peers ?? []).Append(NodeId).Order()];
+    public IReadOnlyList<int> Nodes => [.. (Backend.Node.Nodes?.Peers ?? []).Append(NodeId).Order()];
 
     /// <inheritdoc cref="AdminBackend.ServeAsync"/>
     /// <exception cref="IOException">The node did not answer. It may have acted on the request.</exception>
@@ -167,7 +173,7 @@ internal sealed class AdminCluster : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var pool = _peers.GetOrAdd(node, id => new NodeConnectionPool(Backend.Parts.Nodes!, id, ConnectionsToNode));
+        var pool = _peers.GetOrAdd(node, id => new NodeConnectionPool(Backend.Node.Nodes!, id, ConnectionsToNode));
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // A node that hangs keeps its connections open, and others lead its partitions once it is fenced.
         await using var watch = TimeProvider.System.CreateTimer(
@@ -195,7 +201,7 @@ internal sealed class AdminCluster : IAsyncDisposable
         }
     }
 
-    private bool IsFenced(int node) => Backend.Parts.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
+    private bool IsFenced(int node) => Backend.Node.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
 
     private async ValueTask HandleReportAsync(INodePeer peer, ReadOnlyMemory<byte> bytes, IBufferWriter<byte> answer)
     {

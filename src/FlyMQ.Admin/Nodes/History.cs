@@ -41,7 +41,7 @@ internal sealed class History : IAsyncDisposable
 
     public History(AdminBackend backend, AdminEvents events)
     {
-        (_backend, _time, _events) = (backend, backend.Parts.Time, events);
+        (_backend, _time, _events) = (backend, backend.Node.Time, events);
         _sampling = SampleAsync(_stopping.Token);
     }
 
@@ -137,13 +137,13 @@ internal sealed class History : IAsyncDisposable
                     (((now.ToUnixTimeMilliseconds() + 100) / stepMs) + 1) * stepMs
                 );
                 await Task.Delay(step - now, _time, stopping);
-                var image = _backend.Parts.Metadata.Image;
+                var image = _backend.Node.Metadata.Image;
                 known = known?.Version == image.Version ? known : (image.Version, Leadership.Of(image));
                 Keep(_leaders, (Time: step, known.Value.Leaders), static s => s.Time, step);
                 var (all, topics) = meter.Sample(step);
                 Keep(_traffic, all, static s => s.Time, step);
                 KeepTopics(topics, step);
-                if (--skipped < 0 && !_backend.Parts.Guard.IsLow)
+                if (--skipped < 0 && !_backend.Node.Guard.IsLow)
                 {
                     skipped = await SampleLagAsync(step, stopping) / OffsetsPerStep;
                 }

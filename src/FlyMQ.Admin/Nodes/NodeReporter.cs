@@ -15,11 +15,13 @@ using FlyMQ.Tiering.Adopting;
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>Collects the figures of this node.</summary>
-internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, History history, TrailChecker? trail)
+internal sealed class NodeReporter(AdminBackend backend, AdminFeatures features, BrokerWatch watch, History history, TrailChecker? trail)
 {
-    private readonly long _startedAt = backend.Parts.Time.GetTimestamp();
+    private readonly long _startedAt = backend.Node.Time.GetTimestamp();
 
-    private int Node => backend.Parts.NodeId;
+    private readonly QueueReporter _queues = new(backend, features.Sharing);
+
+    private int Node => backend.Node.NodeId;
 
     public async Task<NodeReport> ReportAsync(ReportRequest request, CancellationToken aborted) =>
         request.Kind switch
@@ -38,23 +40,23 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
                 Node,
                 Reading: await backend.ReadingAsync(request.Group!, request.Topics!, aborted)
             ),
-            ReportKind.QueuePlaces => new(Node, Places: await backend.QueuePlacesAsync(request.Group!, aborted)),
+            ReportKind.QueuePlaces => new(Node, Places: await _queues.PlacesAsync(request.Group!, aborted)),
             ReportKind.LedQueue => new(
                 Node,
-                Queue: QueueReadings.OfLed(backend.Broker.Sharing, request.Group!, request.Queue!)
+                Queue: QueueReadings.OfLed(features.Sharing, request.Group!, request.Queue!)
             ),
             ReportKind.StoredQueue => new(
                 Node,
-                Queue: await backend.StoredQueueAsync(request.Group!, request.Queue!, aborted)
+                Queue: await _queues.StoredAsync(request.Group!, request.Queue!, aborted)
             ),
-            ReportKind.Mirror => new(Node, Mirror: MirrorReports.Of(backend, request.Mirror!, request.Topics)),
+            ReportKind.Mirror => new(Node, Mirror: MirrorReports.Of(features.Mirrors, request.Mirror!, request.Topics)),
             ReportKind.MirroredTransactions => new(
                 Node,
-                Mirror: await Task.Run(() => MirrorReports.Of(backend, request.Mirror!, null, readsLogs: true), aborted)
+                Mirror: await Task.Run(() => MirrorReports.Of(features.Mirrors, request.Mirror!, null, readsLogs: true), aborted)
             ),
             ReportKind.MirroredOffsets => new(
                 Node,
-                Commits: await backend.MirroredGroups.CommitAsync(request.Offsets!, aborted)
+                Commits: await features.Mirrors.Groups.CommitAsync(request.Offsets!, aborted)
             ),
             ReportKind.Adoption => new(Node, Survey: await SurveyAsync(request.Catalog!, aborted)),
             ReportKind.RecordCounts => new(Node, Counts: [.. request.Ranges!.Select(RecordsIn)]),
@@ -64,11 +66,11 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
     private async Task<SurveyReport> SurveyAsync(string key, CancellationToken aborted)
     {
         // The partitions have to know of a hold that was committed just before.
-        await backend.Parts.Metadata.ReadBarrierAsync(aborted);
-        await backend.Local.WaitForAsync(backend.Parts.Metadata.Image.Version, aborted);
+        await backend.Node.Metadata.ReadBarrierAsync(aborted);
+        await backend.Local.WaitForAsync(backend.Node.Metadata.Image.Version, aborted);
         try
         {
-            return backend.Broker.Tiering is not { Tiers: var tiers } ? new([])
+            return features.Tiering.Tiers is not { } tiers ? new([])
                 : await StrangersCatalog.FindAsync(tiers) is { } catalog && catalog.Key == key
                     ? new(await ReplicaSurvey.RunAsync(tiers, catalog.Image))
                 : new([], $"Its bucket lacks {key}, or the other cluster still runs and has written a newer one.");
@@ -100,14 +102,14 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
 
         var (skipped, isExact) = partition.LeastSkippedBetween(from, to);
         // A restored manifest may know only some of the markers and aborted records.
-        var isRestored = from < backend.Parts.Metadata.Image.PointerOrNull(partition.Id)?.RestoredEnd;
+        var isRestored = from < backend.Node.Metadata.Image.PointerOrNull(partition.Id)?.RestoredEnd;
         var records = Math.Max(0, to - from - skipped);
         return new RecordCount(records, records > 0 && (isRestored || !isExact));
     }
 
     private NodeStatus Status()
     {
-        var parts = backend.Parts;
+        var parts = backend.Node;
         var (total, free) = new DataFolderSpace(parts.DataDir).Measure();
         return new NodeStatus(
             ProductVersion.Text,
@@ -126,7 +128,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
 
     private TopicReport Topic(string name)
     {
-        if (backend.Parts.Metadata.Image.TopicOrNull(name) is not { } topic)
+        if (backend.Node.Metadata.Image.TopicOrNull(name) is not { } topic)
         {
             return new TopicReport(name, 0, []);
         }
@@ -164,7 +166,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
     private IReadOnlyList<TrafficSample> TrafficOf(string name)
     {
         var traffic = backend.Broker.Partitions.Traffic;
-        return backend.Parts.Metadata.Image.TopicOrNull(name) is { } topic && traffic.Find(topic.Id) != traffic.Other
+        return backend.Node.Metadata.Image.TopicOrNull(name) is { } topic && traffic.Find(topic.Id) != traffic.Other
             ? history.TrafficOf(topic.Id)
             : [];
     }
@@ -187,7 +189,7 @@ internal sealed class NodeReporter(AdminBackend backend, BrokerWatch watch, Hist
         group
             .Committed.DistinctBy(c => (c.Topic, c.TopicId))
             .Where(c =>
-                backend.Parts.Metadata.Image.TopicOrNull(c.Topic) is { } topic
+                backend.Node.Metadata.Image.TopicOrNull(c.Topic) is { } topic
                 && (c.TopicId == Guid.Empty || c.TopicId == topic.Id)
             )
             .Select(c => c.Topic)

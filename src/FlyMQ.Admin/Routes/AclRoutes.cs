@@ -57,7 +57,7 @@ internal static class AclRoutes
 
     internal static async Task<AclChange> CreateAsync(AdminCall call, CreateAcls body)
     {
-        ApiException.ThrowIf(call.Parts.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, About);
+        ApiException.ThrowIf(call.Node.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, About);
         if (body.Acls.Count == 0 || body.Acls.Any(a => a is null))
         {
             throw ApiException.Bad("acls needs one or more rules, and none may be null.");
@@ -67,7 +67,7 @@ internal static class AclRoutes
         // The handler would create the other rules.
         var problems = creations
             .Select(AclMapping.RuleOf)
-            .Select(rule => AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, call.Image, call.Parts.Authorizer));
+            .Select(rule => AclMapping.Problem(rule) ?? NameMistakes.InRule(rule, call.Image, call.Node.Authorizer));
         foreach (var problem in problems.OfType<string>())
         {
             throw ApiException.Of(ErrorCode.InvalidRequest, About, problem);

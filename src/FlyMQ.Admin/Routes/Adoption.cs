@@ -51,7 +51,7 @@ internal static class Adoption
         // Records that came after the last comparison would be lost without a name.
         try
         {
-            var held = await call.Parts.Metadata.ProposeAsync(hold, call.Aborted);
+            var held = await call.Node.Metadata.ProposeAsync(hold, call.Aborted);
             ApiException.ThrowIf(held.Error, "The change", held.Message);
             plan = await PlanAsync(call, catalog);
             RequireAgreed(body, catalog, plan);
@@ -60,7 +60,7 @@ internal static class Adoption
         catch
         {
             // If this fails too, the controller ends the hold later.
-            await call.Parts.Metadata.ProposeAsync(new HoldPartitions(Guid.NewGuid(), []), CancellationToken.None);
+            await call.Node.Metadata.ProposeAsync(new HoldPartitions(Guid.NewGuid(), []), CancellationToken.None);
             throw;
         }
     }
@@ -73,7 +73,7 @@ internal static class Adoption
         try
         {
             if (
-                call.Cluster.Backend.Broker.Tiering is not { Tiers: { Parts.Store: not null } tiers }
+                call.Features.Tiering.Tiers is not { Parts.Store: not null } tiers
                 || (!call.DryRun && body.Plan != Plan)
                 || !await EmptyBucket.LacksAllAsync(tiers)
             )
@@ -85,7 +85,7 @@ internal static class Adoption
             if (!call.DryRun)
             {
                 await EmptyBucket.ClaimAsync(tiers);
-                call.Parts.Audit.Record(EventOf(call, result));
+                call.Node.Audit.Record(EventOf(call, result));
             }
 
             return result;
@@ -142,7 +142,7 @@ internal static class Adoption
         const string None = "Tiering is not stopped by another cluster's catalog, so there is nothing to adopt.";
         if (
             (await call.CurrentImageAsync()).Tiers?.Stranger is null
-            || call.Cluster.Backend.Broker.Tiering is not { Tiers: var tiers }
+            || call.Features.Tiering.Tiers is not { } tiers
         )
         {
             throw Refusal(Status409Conflict, None);

@@ -26,7 +26,7 @@ internal static class BackupRoute
             return result;
         }
 
-        var tiers = await call.Cluster.Backend.Broker.Backups.StartedAsync(call.Aborted);
+        var tiers = await call.Features.Tiering.Backups.StartedAsync(call.Aborted);
         var waitMs = 2 * tiers.Parts.Options.DeletionWaitMs;
         var before = LastCommitOf(call, partitions);
         var problems = await new Backup(tiers) { Earlier = EarlierUploads.Required }.RunAsync(
@@ -55,7 +55,7 @@ internal static class BackupRoute
     /// <returns>The time of a catalog that has the records. Null if there was no backup.</returns>
     public static async Task<string?> BeforePurgeAsync(AdminCall call, Guid topicId, Dictionary<int, long> starts)
     {
-        var problems = await call.Cluster.Backend.Broker.Backups.OfRecordsAsync(
+        var problems = await call.Features.Tiering.Backups.OfRecordsAsync(
             starts.ToDictionary(each => new TopicIdPartition(topicId, each.Key), each => new Offset(each.Value)),
             KafkaRequests.TimeoutMs,
             call.Aborted
@@ -66,7 +66,7 @@ internal static class BackupRoute
             throw ApiException.Of(ErrorCode.KafkaStorageError, "", DeletionBackup.Refusal(problems.Values));
         }
 
-        var backups = call.Cluster.Backend.Broker.Backups;
+        var backups = call.Features.Tiering.Backups;
         return backups.IsDue(topicId) ? await LastTimeAsync(await backups.StartedAsync(call.Aborted)) : null;
     }
 
@@ -125,7 +125,7 @@ internal static class BackupRoute
         var problem = MetadataVersions.Lacking(image, MetadataVersions.Backups, "A backup")
             ?? (
                 topics[true].Any() ? null
-                : call.Parts.NewObjectStore is null ? "No topic is tiered, and this node's settings name no bucket."
+                : !call.Features.Tiering.HasBucket ? "No topic is tiered, and this node's settings name no bucket."
                 : $"No topic is tiered. To back up all topics, run \"flymq-cli cluster alter --config {TieringConfigs.Backup}=true\"."
             );
         if (problem is not null)

@@ -39,7 +39,7 @@ internal static class ClusterRoutes
     internal static Me GetMe(AdminCall call) =>
         new(
             call.Caller.Principal.Name,
-            call.Parts.Authorizer is not null,
+            call.Node.Authorizer is not null,
             AdminCall.OperationNames(call.May(AclOperation.Describe, Resource.Cluster)),
             call.May(AclOperation.Create, Resource.Cluster)
                 || call.Cluster.Backend.IsAllowedOnAny(call.Caller, AclOperation.Create, AclResourceType.Topic),
@@ -101,7 +101,7 @@ internal static class ClusterRoutes
 
     private static ClusterInfo Describe(AdminCall call, Dictionary<int, NodeStatus> statuses)
     {
-        var (image, metadata) = (call.Image, call.Parts.Metadata);
+        var (image, metadata) = (call.Image, call.Node.Metadata);
         var partitions = image.Topics.Values.SelectMany(t => t.Partitions).ToList();
         var nodes = call
             .Cluster.Nodes.Select(id => Describe(call, id, statuses.GetValueOrDefault(id), partitions))
@@ -117,7 +117,7 @@ internal static class ClusterRoutes
         ];
         problems.InsertRange(
             0,
-            PartitionProblems.Of(image, topic => call.Parts.Configs.TopicConfig(image, topic).MinInsyncReplicas)
+            PartitionProblems.Of(image, topic => call.Node.Configs.TopicConfig(image, topic).MinInsyncReplicas)
         );
 
         // With a controller these partitions get other leaders within seconds, or count as offline.
@@ -178,7 +178,7 @@ internal static class ClusterRoutes
 
     private static NodeInfo Describe(AdminCall call, int id, NodeStatus? status, List<PartitionImage> partitions)
     {
-        var (broker, metadata) = (call.Image.BrokerOrNull(id), call.Parts.Metadata);
+        var (broker, metadata) = (call.Image.BrokerOrNull(id), call.Node.Metadata);
         return new NodeInfo(
             id,
             broker?.Endpoints is [var first, ..] ? HostPort.Join(first.Host, first.Port) : null,

@@ -184,7 +184,7 @@ internal static class ConfigRoutes
         );
         var change = new ConfigChange(resource, ReplaceAll: false, [.. entries]);
         var before = image.ConfigsOf(resource);
-        return (before, DeadLetterRights.WithUser(change, image, call.Parts.Configs, call.Caller).ApplyTo(before));
+        return (before, DeadLetterRights.WithUser(change, image, call.Node.Configs, call.Caller).ApplyTo(before));
     }
 
     private static async Task<Page<ConfigInfo>> DescribeAsync(AdminCall call, ConfigResource resource, int? node)

@@ -103,7 +103,7 @@ internal static class DeadJobChanges
         var outcome = default(DeadOutcome);
         await call.Kafka.RetryAsync(async () =>
         {
-            var answer = await call.Cluster.Backend.Broker.Sharing.Leaders.ChangeDeadAsync(request, call.Aborted);
+            var answer = await call.Features.Sharing.Leaders.ChangeDeadAsync(request, call.Aborted);
             ApiException.ThrowIf(answer.Error, KafkaRequests.About(topic, partition.Partition));
             outcome = answer.Outcome;
         });

@@ -136,7 +136,7 @@ internal static class DiagnosisRoute
             .ToLookup(led.Contains);
         return new GroupFacts(
             id,
-            call.Parts.Time.GetUtcNow(),
+            call.Node.Time.GetUtcNow(),
             activity,
             group.Assignor,
             members,

@@ -33,7 +33,7 @@ internal static class GroupAudit
                         new AuditChange($"and {changes.Count - MaxPartitions} more", null, null),
                     ],
         };
-        var audit = call.Parts.Audit;
+        var audit = call.Node.Audit;
         ApiException.ThrowIf(
             audit.Refusal is null ? ErrorCode.None : ErrorCode.PolicyViolation,
             "The change",

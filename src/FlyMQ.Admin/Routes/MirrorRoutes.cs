@@ -92,7 +92,7 @@ internal static class MirrorRoutes
             SchemaPlanner.RequireFreeIds(plan.Problems);
             // Before the first record. If it fails, the controller's round does it.
             await new SchemaChanges(
-                call.Cluster,
+                call.Cluster.Mirrors,
                 new(Guid.Empty, name, plan.SourceClusterId, settings),
                 new Findings(),
                 call.Aborted
@@ -232,11 +232,11 @@ internal static class MirrorRoutes
     /// <returns>Null if the mirror was deleted while the nodes were asked.</returns>
     private static async Task<MirrorStatus?> StatusOfAsync(AdminCall call, MirrorImage mirror)
     {
-        var ends = await CopiedEnds.AskAsync(call.Cluster, mirror, topics: null, call.Aborted);
+        var ends = await CopiedEnds.AskAsync(call.Cluster.Mirrors, mirror, topics: null, call.Aborted);
         string security;
         try
         {
-            security = SourceSettings.SecurityOf(MirrorSources.SettingsOf(mirror, call.Parts));
+            security = SourceSettings.SecurityOf(MirrorSources.SettingsOf(mirror, call.Cluster.Mirrors));
         }
         catch (RefusedException)
         {
@@ -261,7 +261,7 @@ internal static class MirrorRoutes
     {
         try
         {
-            using var source = new SourceCluster(settings, mirror, clusterId, call.Parts);
+            using var source = new SourceCluster(settings, mirror, clusterId, call.Cluster.Mirrors);
             await source.RefreshAsync(call.Aborted, withRights: clusterId is null);
             return source.ClusterId == call.Image.ClusterIdText
                 ? throw ApiException.Bad($"The source has the id of this cluster, {source.ClusterId}.")
@@ -308,14 +308,14 @@ internal static class MirrorRoutes
 
         if (change.Acls == true)
         {
-            ApiException.ThrowIf(call.Parts.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, "");
+            ApiException.ThrowIf(call.Node.Authorizer is null ? ErrorCode.SecurityDisabled : ErrorCode.None, "");
         }
 
         return SchemaPlanner.Changed(call, settings, change.Schemas, change.SchemasFrom) with
         {
             Bootstrap = change.Source?.Bootstrap ?? settings.Bootstrap,
             SealedConnection = change.Source is { } source
-                ? call.Parts.SourceSeal.Seal(source, call.Image.Secret)
+                ? call.Features.Mirrors.Seal.Seal(source, call.Image.Secret)
                 : settings.SealedConnection,
             TopicPattern = change.Topics is { } topics ? RequirePattern("topics", topics) : settings.TopicPattern,
             GroupPattern = change.Groups switch

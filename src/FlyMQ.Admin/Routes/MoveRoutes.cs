@@ -157,7 +157,7 @@ internal static class MoveRoutes
 
         // A plan takes a node that does not answer for one that is down, so it waits for a busy one.
         var survey = await ClusterSurvey.TakeAsync(call, TimeSpan.FromMilliseconds(KafkaRequests.TimeoutMs));
-        return survey.ToLayout(topic => call.Parts.Configs.TopicConfig(survey.Image, topic).MinInsyncReplicas);
+        return survey.ToLayout(topic => call.Node.Configs.TopicConfig(survey.Image, topic).MinInsyncReplicas);
     }
 
     /// <param name="targets">Null replicas cancel a move.</param>

@@ -49,10 +49,10 @@ internal static class NodeRoutes
         var image = call.Image;
         var obstacles = StopRules.Obstacles(
             node,
-            [.. call.Parts.Metadata.Voters.Select(voter => voter.NodeId)],
+            [.. call.Node.Metadata.Voters.Select(voter => voter.NodeId)],
             answering.Where(id => image.BrokerOrNull(id) is { IsActive: true }).ToHashSet(),
             from topic in image.Topics.Values
-            let minInSync = call.Parts.Configs.TopicConfig(image, topic).MinInsyncReplicas
+            let minInSync = call.Node.Configs.TopicConfig(image, topic).MinInsyncReplicas
             from partition in topic.Partitions.Index()
             select ($"{topic.Name}-{partition.Index}", partition.Item, minInSync)
         );
@@ -64,7 +64,7 @@ internal static class NodeRoutes
         var image = await call.CurrentImageAsync();
         var node = IdOf(call.Name("node"), call.Cluster.Nodes);
         var obstacle =
-            call.Parts.Metadata.Voters.Any(voter => voter.NodeId == node)
+            call.Node.Metadata.Voters.Any(voter => voter.NodeId == node)
                 ? "is a voter, which can be replaced but not removed."
             : ClusterSurvey.PartitionsOf(image).Any(p => p.State.Replicas.Contains(node))
                 ? $"still has replicas. Move them first: flymq-cli cluster drain {node}"

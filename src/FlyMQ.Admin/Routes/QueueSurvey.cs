@@ -58,7 +58,7 @@ internal static class QueueSurvey
                 )
         ).ToDictionary(part => (part.Topic, part.Partition), part => part.Content);
         return new QueueFacts(
-            call.Cluster.Backend.Broker.Sharing.Parts.RulesOf(id),
+            call.Features.Sharing.Parts.RulesOf(id),
             [
                 .. from place in question.Places
                 let part = LedAt(place)

@@ -31,7 +31,7 @@ internal static class QueueWarnings
     {
         if (
             name.Length == 0
-            || DeadLetterTopics.ObstacleOf(name, call.Image, call.Parts.Configs) is not var (kind, reason)
+            || DeadLetterTopics.ObstacleOf(name, call.Image, call.Node.Configs) is not var (kind, reason)
             || (kind != LetterObstacle.Name && !call.May(AclOperation.Describe, Resource.Topic(name)))
         )
         {
@@ -84,8 +84,8 @@ internal static class QueueWarnings
         var mayRead = call.May(AclOperation.DescribeConfigs, Resource.Group(id));
         long? Of(string key) =>
             long.TryParse(
-                change.Configs.TryGetValue(key, out var text) ? text ?? call.Parts.Configs.ShareDefault(key)
-                    : mayRead ? call.Parts.Configs.ShareGroup(call.Image, id, key)
+                change.Configs.TryGetValue(key, out var text) ? text ?? call.Node.Configs.ShareDefault(key)
+                    : mayRead ? call.Node.Configs.ShareGroup(call.Image, id, key)
                     : null,
                 CultureInfo.InvariantCulture,
                 out var number
@@ -118,7 +118,7 @@ internal static class QueueWarnings
 
             var moves =
                 change.Configs.GetValueOrDefault(ShareConfigs.Reset) is { } reset and not "latest"
-                && reset != call.Parts.Configs.ShareGroup(call.Image, id, ShareConfigs.Reset);
+                && reset != call.Node.Configs.ShareGroup(call.Image, id, ShareConfigs.Reset);
             return group is not null && moves && (await ShareOffsets.StartsAsync(call, id)).Count > 0
                 ?
                 [

@@ -92,7 +92,7 @@ internal static class Redrive
         }
 
         await call.CatchUpAsync();
-        var name = call.Cluster.Backend.Broker.Sharing.Parts.RulesOf(id).DeadLetterTopic;
+        var name = call.Features.Sharing.Parts.RulesOf(id).DeadLetterTopic;
         if (name.Length == 0)
         {
             return null;
@@ -158,7 +158,7 @@ internal static class Redrive
         var reached = batches is null
             ? starts[partition]
             : batches.Reached ?? (start >= fetched[0].HighWatermark ? end : start);
-        using var claim = await call.Cluster.Backend.Broker.Sharing.Parts.ClaimToOpenAsync(
+        using var claim = await call.Features.Sharing.Parts.ClaimToOpenAsync(
             call.Caller.Network,
             call.Aborted
         );
@@ -170,7 +170,7 @@ internal static class Redrive
                 break;
             }
 
-            using var opened = OpenedBatch.Open(bytes, header, call.Parts.Work.OpenedBytes);
+            using var opened = OpenedBatch.Open(bytes, header, call.Node.Work.OpenedBytes);
             foreach (var record in opened.Records)
             {
                 if (
@@ -210,7 +210,7 @@ internal static class Redrive
         var key = new ShareKey(group, new TopicIdPartition(topic.Id, partition));
         await call.Kafka.RetryAsync(async () =>
         {
-            var answer = await call.Cluster.Backend.Broker.Sharing.Leaders.RedriveAsync(
+            var answer = await call.Features.Sharing.Leaders.RedriveAsync(
                 new RedriveShare(key, read with { Letters = open, Listed = listed }),
                 call.Aborted
             );

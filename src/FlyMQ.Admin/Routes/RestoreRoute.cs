@@ -33,8 +33,8 @@ internal static class RestoreRoute
         try
         {
             using var origin = await RestoreOrigin.OpenAsync(
-                call.Parts.Metadata,
-                call.Parts.TierSettings,
+                call.Node.Metadata,
+                call.Features.Tiering.Settings,
                 call.Text("from"),
                 call.Aborted
             );
@@ -67,11 +67,11 @@ internal static class RestoreRoute
         };
         try
         {
-            var (parts, by) = (call.Parts, call.Caller.Origin(call.Caller.ClientId));
+            var (parts, by) = (call.Node, call.Caller.Origin(call.Caller.ClientId));
             var restored = await restore.RunAsync(
                 parts.Metadata,
-                parts.TierSettings,
-                call.Cluster.Backend.Broker.Tiering?.Tiers,
+                call.Features.Tiering.Settings,
+                call.Features.Tiering.Tiers,
                 parts.Audit,
                 by,
                 call.Aborted

@@ -39,7 +39,7 @@ internal static class TieringRoutes
         api.MapPost("/tiering/adopt", Adoption.AdoptAsync).Declare("Takes over another cluster's catalog", alter);
     }
 
-    public static TieringOptions OptionsOf(AdminCall call) => call.Parts.Tiering ?? new TieringOptions();
+    public static TieringOptions OptionsOf(AdminCall call) => call.Features.Tiering.Settings.Options;
 
     public static TrashInfo InfoOf(AdminCall call, TrashedTopic entry) =>
         new(
@@ -62,7 +62,7 @@ internal static class TieringRoutes
     {
         if (!call.DryRun)
         {
-            var changes = new AuditedChanges(call.Parts.Metadata, call.Parts.Audit);
+            var changes = new AuditedChanges(call.Node.Metadata, call.Node.Audit);
             var (error, message) = (await changes.ProposeAsync(command, [happened], call.Aborted)).OutcomeOf(0);
             ApiException.ThrowIf(error, "The change", message);
         }
@@ -74,11 +74,11 @@ internal static class TieringRoutes
         var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.Status));
         var tiers = call.Image.Tiers;
         return new TieringInfo(
-            call.Parts.NewObjectStore is not null,
+            call.Features.Tiering.HasBucket,
             OptionsOf(call).TrashMs / TimeSpan.MillisecondsPerHour,
             tiers is { CatalogAtMs: > 0 } ? DateTimeOffset.FromUnixTimeMilliseconds(tiers.CatalogAtMs) : null,
             tiers?.Stranger is { } stranger
-                ? call.Cluster.Backend.Broker.Tiering?.Tiers.Bucket.Keys.Of(stranger)
+                ? call.Features.Tiering.Tiers?.Bucket.Keys.Of(stranger)
                 : null,
             call.Image.TopicsWithTrash.Sum(topic => topic.Pointers.Count(pointer => !pointer.Sources.IsEmpty)),
             [

@@ -194,7 +194,7 @@ internal static class TopicRoutes
         if (call.DryRun)
         {
             ApiException.ThrowIf(
-                call.Parts.Topics.AllowDelete ? ErrorCode.None : ErrorCode.TopicDeletionDisabled,
+                call.Settings.Topics.AllowDelete ? ErrorCode.None : ErrorCode.TopicDeletionDisabled,
                 about
             );
         }
@@ -238,7 +238,7 @@ internal static class TopicRoutes
         }
 
         var topic = await call.TopicAsync();
-        if (topic.IsInternal || !call.Parts.Configs.TopicConfig(call.Image, topic).Delete)
+        if (topic.IsInternal || !call.Node.Configs.TopicConfig(call.Image, topic).Delete)
         {
             throw topic.IsInternal
                 ? ApiException.Of(
@@ -358,7 +358,7 @@ internal static class TopicRoutes
             UploadLagBytes = isWhole && !topic.Pointers.IsEmpty ? led.Sum(p => p.Tier?.LagBytes) : null,
             UploadLagSeconds = isWhole ? led.Max(p => p.Tier?.LagMs) / 1000.0 : null,
             Compacted = call.May(AclOperation.DescribeConfigs, Resource.Topic(topic.Name))
-                ? call.Parts.Configs.TopicConfig(call.Image, topic).Compact
+                ? call.Node.Configs.TopicConfig(call.Image, topic).Compact
                 : null,
             Mirror = topic.Mirror?.Mirror,
             HeldRecords = topic.HeldRecords,

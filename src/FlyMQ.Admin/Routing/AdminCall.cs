@@ -33,13 +33,17 @@ internal sealed class AdminCall(
 
     public AdminCluster Cluster => cluster;
 
-    public BrokerParts Parts => cluster.Backend.Parts;
+    public NodeContext Node => cluster.Backend.Node;
 
-    public ClusterImage Image => Parts.Metadata.Image;
+    public BrokerSettings Settings => cluster.Backend.Settings;
+
+    public AdminFeatures Features => cluster.Features;
+
+    public ClusterImage Image => Node.Metadata.Image;
 
     public ClientInfo Caller => connection.Client.Caller;
 
-    public DateTimeOffset Now => Parts.Time.GetUtcNow();
+    public DateTimeOffset Now => Node.Time.GetUtcNow();
 
     public CancellationToken Aborted => http.RequestAborted;
 
@@ -203,7 +207,7 @@ internal sealed class AdminCall(
 
     /// <summary>Waits until this node knows the changes that were just made through another one.</summary>
     /// <remarks>Without a quorum the node answers with what it knows.</remarks>
-    public Task CatchUpAsync() => Parts.Metadata.LeaderId is null ? Task.CompletedTask : TryCatchUpAsync(seconds: 1);
+    public Task CatchUpAsync() => Node.Metadata.LeaderId is null ? Task.CompletedTask : TryCatchUpAsync(seconds: 1);
 
     /// <returns>False if the quorum has not answered in time.</returns>
     public async Task<bool> TryCatchUpAsync(int seconds = 5)
@@ -214,7 +218,7 @@ internal sealed class AdminCall(
         }
 
         using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        var barrier = Parts.Metadata.ReadBarrierAsync(bound.Token).AsTask();
+        var barrier = Node.Metadata.ReadBarrierAsync(bound.Token).AsTask();
         await barrier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         return barrier.IsCompletedSuccessfully;
     }

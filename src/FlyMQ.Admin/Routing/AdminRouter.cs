@@ -50,7 +50,7 @@ internal sealed class AdminRouter : IDisposable
             .AddSingleton(loggers)
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton(_ => new DiagnosticListener("FlyMQ.Admin"));
-        _services = AddServices(services, cluster.Backend.Parts.Time).BuildServiceProvider();
+        _services = AddServices(services, cluster.Backend.Node.Time).BuildServiceProvider();
         _pipeline = new ApplicationBuilder(_services).UseRouting().Use(GuardAsync).UseEndpoints(map).Build();
     }
 
@@ -128,7 +128,7 @@ internal sealed class AdminRouter : IDisposable
         var info = endpoint.Metadata.GetRequiredMetadata<RouteInfo>();
         var maxBytes = Math.Max(
             MaxLargeBodyBytes,
-            info.TakesBatches ? _cluster.Backend.Parts.Network.SocketRequestMaxBytes : 0
+            info.TakesBatches ? _cluster.Backend.Settings.Network.SocketRequestMaxBytes : 0
         );
         if (info.TakesLargeBody)
         {
@@ -148,7 +148,7 @@ internal sealed class AdminRouter : IDisposable
         }
 
         var bytes = Math.Min(context.Request.ContentLength ?? MaxLargeBodyBytes, maxBytes);
-        using var claim = await _cluster.Backend.Parts.Guard.ClaimAsync(
+        using var claim = await _cluster.Backend.Node.Guard.ClaimAsync(
             MemoryPerBodyByte * bytes,
             context.RequestAborted
         );

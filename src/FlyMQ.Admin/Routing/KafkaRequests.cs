@@ -24,7 +24,7 @@ internal sealed class KafkaRequests(AdminCluster cluster, ClientInfo caller, Can
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(10),
         RetryPause = TimeSpan.FromMilliseconds(50);
 
-    private TimeProvider Time => cluster.Backend.Parts.Time;
+    private TimeProvider Time => cluster.Backend.Node.Time;
 
     /// <param name="node">Null for this one.</param>
     /// <param name="version">Null for the newest.</param>
@@ -174,7 +174,7 @@ internal sealed class KafkaRequests(AdminCluster cluster, ClientInfo caller, Can
     /// <summary>The partitions by their present leaders.</summary>
     public ILookup<int, int> ByLeader(TopicImage topic, IEnumerable<int> partitions)
     {
-        var now = cluster.Backend.Parts.Metadata.Image.TopicOrNull(topic.Id)
+        var now = cluster.Backend.Node.Metadata.Image.TopicOrNull(topic.Id)
             ?? throw ApiException.Of(ErrorCode.UnknownTopicOrPartition, $"The topic {topic.Name}");
         return partitions.ToLookup(p => now.Partitions[p].Leader);
     }

@@ -9,6 +9,7 @@ namespace FlyMQ.Broker.Requests;
 internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
 {
     private readonly SortedDictionary<ApiKey, ApiRoute> _routes = [];
+    private readonly Dictionary<ApiKey, object> _handlers = [];
     private ApiRegistry? _all;
 
     public IEnumerable<ApiDescription> Advertised => (_all ?? this)._routes.Values.Select(r => r.Api);
@@ -20,6 +21,7 @@ internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
         where TRequest : class, IRequestMessage<TRequest, TResponse>
         where TResponse : class, IResponseMessage<TResponse>
     {
+        _handlers.Add(TRequest.Api.Key, handler);
         _routes.Add(TRequest.Api.Key, new SerialRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), RequiredAccess = handler.RequiredAccess });
         return this;
     }
@@ -30,6 +32,17 @@ internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
     {
         _routes.Add(TRequest.Api.Key, new PipelinedRoute<TRequest, TResponse>(handler, time) { Metrics = new ApiMetrics(TRequest.Api, buckets), RequiredAccess = handler.RequiredAccess });
         return this;
+    }
+
+    /// <summary>Puts another handler around that of an API whose requests are served one at a time.</summary>
+    public void Wrap<TRequest, TResponse>(Func<IApiHandler<TRequest, TResponse>, IApiHandler<TRequest, TResponse>> around)
+        where TRequest : class, IRequestMessage<TRequest, TResponse>
+        where TResponse : class, IResponseMessage<TResponse>
+    {
+        var inner = (IApiHandler<TRequest, TResponse>)_handlers[TRequest.Api.Key];
+        _handlers.Remove(TRequest.Api.Key);
+        _routes.Remove(TRequest.Api.Key);
+        Add(around(inner));
     }
 
     /// <summary>Some of these APIs. The others are advertised as well, and not found.</summary>

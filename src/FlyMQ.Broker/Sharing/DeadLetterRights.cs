@@ -72,9 +72,8 @@ internal static class DeadLetterRights
     }
 
     /// <summary>The reason why the letters of a group's records in one topic may not be written now; null if they may.</summary>
-    public static string? Problem(string group, string source, string topic, ShareParts parts)
+    public static string? Problem(string group, string source, string topic, ClusterImage image, AccessControl access)
     {
-        var (image, access) = (parts.Metadata.Image, parts.Access);
         if (access.Version is null)
         {
             return null;

@@ -156,7 +156,7 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
         var letters = new DeadLetters(group, share.Partition, topicId, share.Epoch);
         for (var failures = 0; share.BeginLetters(LettersTogether) is var (dying, rules); )
         {
-            var refusal = DeadLetterRights.Problem(group, share.Partition.Topic, rules.DeadLetterTopic, parts);
+            var refusal = DeadLetterRights.Problem(group, share.Partition.Topic, rules.DeadLetterTopic, parts.Metadata.Image, parts.Access);
             var (written, problem) = refusal is null
                 ? await writer.WriteAsync(letters, dying, rules, partition, share.Ending).ConfigureAwait(false)
                 : (0, refusal);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
@@ -52,7 +53,31 @@ internal sealed record ShareParts
     public ValueTask<HeavyWork.Place> ClaimToOpenAsync(IPAddress client, CancellationToken abandoned) =>
         Heavy.WaitToDecompressAsync(client, copiedBytes: Work.OpenedBytes, abandoned);
 
-    public ShareRules RulesOf(string group) => ShareGroupConfigs.RulesOf(group, Options, Configs, Metadata.Image);
+    public ShareRules RulesOf(string group)
+    {
+        var image = Metadata.Image;
+        var options = ShareGroupConfigs.OptionsOf(group, Options, image);
+        string Text(string key) => Configs.ShareGroup(image, group, key);
+        long Number(string key) => long.Parse(Text(key), CultureInfo.InvariantCulture);
+        return new ShareRules
+        {
+            LockMs = options.LockDurationMs.Value,
+            DeliveryLimit = options.DeliveryLimit.Value,
+            MaxLocks = options.MaxLocks.Value,
+            MaxWaiting = (int)Number(ShareConfigs.MaxWaiting),
+            ReadsCommitted = Text(ShareConfigs.Isolation) == "read_committed",
+            MayRenew = bool.Parse(Text(ShareConfigs.Renew)),
+            BackoffMs = Number(ShareConfigs.Backoff),
+            MaxBackoffMs = Number(ShareConfigs.MaxBackoff),
+            MaxDelayMs = Number(ShareConfigs.MaxDelay),
+            TtlMs = Number(ShareConfigs.Ttl),
+            HasColdPages = MetadataVersions.Of(image) >= MetadataVersions.DeadJobs,
+            OrdersByKey = Text(ShareConfigs.Order) == "key",
+            KeepsDead = bool.Parse(Text(ShareConfigs.KeepsDead)),
+            DeadLetterTopic = Text(ShareConfigs.DeadLetterTopic),
+            CopiesDeadRecords = bool.Parse(Text(ShareConfigs.CopiesDeadRecords)),
+        };
+    }
 
     public int LockMsOf(string group) =>
         ShareGroupConfigs.OptionsOf(group, Options, Metadata.Image).LockDurationMs.Value;

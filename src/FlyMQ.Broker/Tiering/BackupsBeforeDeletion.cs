@@ -14,6 +14,12 @@ internal sealed class BackupsBeforeDeletion(
     TieringOptions options
 )
 {
+    /// <summary>This node's settings name a bucket.</summary>
+    public required bool HasBucket { get; init; }
+
+    /// <summary>Tells the time from which a deleted topic lies in the trash; null without a trash.</summary>
+    public required Func<long>? TrashClock { get; init; }
+
     public bool IsDue(Guid topicId)
     {
         var image = metadata.Image;

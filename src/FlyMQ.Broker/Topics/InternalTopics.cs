@@ -9,15 +9,6 @@ namespace FlyMQ.Broker.Topics;
 /// </summary>
 internal static class InternalTopics
 {
-    /// <summary>Kafka's default for <c>max.message.bytes</c>. A group's state may be that large.</summary>
-    public const int LowestMaxMessageBytes = 1_048_588;
-
-    /// <summary>
-    /// A request of a hundred bytes may have the whole state of its group written again. Groups that read thousands of topics need some MiB, and operators give them ten. Larger values are meant for
-    /// the messages of other topics.
-    /// </summary>
-    public const int HighestMaxMessageBytes = 16 << 20;
-
     /// <summary>Each partition of <c>__consumer_offsets</c> has a shard, which takes memory. Only the operator may ask for more of them.</summary>
     private const int OffsetsPartitionsOfClient = 200;
 
@@ -64,8 +55,8 @@ internal static class InternalTopics
         return policy != "compact" ? Text(CleanupPolicy, policy, "compact", "committed offsets are kept by group, whatever their age")
             : Number(MaxMessageBytes) switch
             {
-                < LowestMaxMessageBytes and var bytes => Text(MaxMessageBytes, $"{bytes}", MessageRange, "the state of a large group would not fit"),
-                > HighestMaxMessageBytes and var bytes when before.GetValueOrDefault(MaxMessageBytes) != configs[MaxMessageBytes] =>
+                < TopicConfigMapping.LowestInternalMessageBytes and var bytes => Text(MaxMessageBytes, $"{bytes}", MessageRange, "the state of a large group would not fit"),
+                > TopicConfigMapping.HighestInternalMessageBytes and var bytes when before.GetValueOrDefault(MaxMessageBytes) != configs[MaxMessageBytes] =>
                     Text(MaxMessageBytes, $"{bytes}", MessageRange, "a small request may have the whole state of its group written"),
                 _ => null,
             }
@@ -80,7 +71,7 @@ internal static class InternalTopics
         string? Below(string key, long min, string reason) => Number(key) is { } value && value < min ? Text(key, $"{value}", $"{min} or more", reason) : null;
     }
 
-    private static string MessageRange => $"{LowestMaxMessageBytes} to {HighestMaxMessageBytes}";
+    private static string MessageRange => $"{TopicConfigMapping.LowestInternalMessageBytes} to {TopicConfigMapping.HighestInternalMessageBytes}";
 
     private static string Text(string key, string value, string accepted, string reason) =>
         $"{key} is {value}; accepted for {TopicNames.ConsumerOffsets}: {accepted}, because {reason}.";

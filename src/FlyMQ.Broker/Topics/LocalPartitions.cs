@@ -94,10 +94,10 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     public event Action<Partition, int>? Assigned;
 
     /// <summary>Called once, on its loop, when the cluster first tiers a topic.</summary>
-    public Func<NodeTiers>? StartTiering { get; init; }
+    public Func<NodeTiers>? StartTiering { get; set; }
 
     /// <summary>Called on its loop after each change, while the cluster has a mirror or has just had one.</summary>
-    public Action? MirrorsChanged { get; init; }
+    public Action? MirrorsChanged { get; set; }
 
     /// <summary>The leaders that clients are told.</summary>
     public NamedLeaders Leaders { get; }

@@ -10,6 +10,15 @@ namespace FlyMQ.Broker.Topics;
 /// <summary>A topic's configuration in the words of the layers below.</summary>
 public static class TopicConfigMapping
 {
+    /// <summary>Kafka's default for <c>max.message.bytes</c>. A group's state may be that large.</summary>
+    public const int LowestInternalMessageBytes = 1_048_588;
+
+    /// <summary>
+    /// A request of a hundred bytes may have the whole state of its group written again. Groups that read thousands of topics need some MiB, and operators give them ten. Larger values are meant for
+    /// the messages of other topics.
+    /// </summary>
+    public const int HighestInternalMessageBytes = 16 << 20;
+
     private const int MinIndexInterval = 4096, MaxIndexInterval = 64 << 10;
 
     /// <summary>The configuration of a log that a start finds. Retention deletes nothing of a log that the metadata does not know, because it may be the only copy of a topic that keeps its records for ever.</summary>
@@ -49,7 +58,7 @@ public static class TopicConfigMapping
     public static PartitionRules RulesOf(TopicConfig config, bool isInternal) => isInternal
         ? RulesOf(config) with
         {
-            MaxMessageBytes = Math.Clamp(config.MaxMessageBytes, InternalTopics.LowestMaxMessageBytes, InternalTopics.HighestMaxMessageBytes),
+            MaxMessageBytes = Math.Clamp(config.MaxMessageBytes, LowestInternalMessageBytes, HighestInternalMessageBytes),
             TimestampBeforeMaxMs = long.MaxValue, TimestampAfterMaxMs = long.MaxValue,
             // A coordinator's append takes no turn at the codecs. One compressor at a high level takes tens of MiB, and each shard would have one.
             Compression = null, CompressionLevel = null,

@@ -1,5 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
+using FlyMQ.Tiering;
+using FlyMQ.Broker.Tiering;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Admin.Api;
 using FlyMQ.Admin.Balancing;
 using FlyMQ.Admin.Http;
@@ -77,12 +81,14 @@ internal sealed class BrokerHost : IRunningBroker
     private AdminListener? _admin;
     private AdminListener? _registry;
     private AdminCluster? _adminCluster;
-    private MirrorController? _mirrors;
     private AdminRouter? _adminRouter;
 
     private BrokerHost(Action<string> failed, IFiles files, Embedding? embedding) => (_failed, _files, _embedding) = (failed, files, embedding);
 
     public KafkaBroker Kafka => _broker;
+
+    /// <summary>Set with the broker.</summary>
+    public AdminFeatures Features { get; private set; } = null!;
 
     public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
 
@@ -141,12 +147,7 @@ internal sealed class BrokerHost : IRunningBroker
             FailedGroupShards = _broker.FailedGroupShards,
             FailedTransactionShards = _broker.FailedTransactionShards,
             NearlyFullGroupMemory = _broker.NearlyFullGroupMemory,
-            StuckQueues = _broker.Sharing.Shares.All.Count(static share => share.IsStuck),
-            TieringStoppage = _broker.Tiering?.Tiers.Stoppage,
-            HasTieringFailed = _broker.Tiering?.Tiers.Parts.Events.HasFailed == true,
-            RetentionHold = _broker.Tiering?.Tiers.HoldWarning,
-            IncompleteTiers = Metadata.Tiers.TierLoss.In(_metadata.Image).Count(),
-            IsMirrorFailing = _broker.MirrorChecks.IsAnyFailing,
+            FeatureProblems = [.. _broker.FeatureProblems],
             RefusedForMemory = _guard!.HasRefused,
             Canary = _broker.Canary,
             Storage = _logs.Progress,
@@ -180,7 +181,7 @@ internal sealed class BrokerHost : IRunningBroker
     {
         try
         {
-            await EndAsync(_mirrors);
+            await Features.Mirrors.StopAsync();
             await _broker.StopAsync(cancellation);
         }
         finally
@@ -202,7 +203,7 @@ internal sealed class BrokerHost : IRunningBroker
         // These first, for they look at all the others.
         await Task.WhenAll(EndAsync(_admin), EndAsync(_registry));
         _adminRouter?.Dispose();
-        await EndAsync(_mirrors);
+        await (Features?.Mirrors.StopAsync() ?? ValueTask.CompletedTask);
         await EndAsync(_adminCluster);
         if (_metrics is not null)
         {
@@ -313,24 +314,34 @@ internal sealed class BrokerHost : IRunningBroker
         Guid? incarnation = replicas is null ? null : await replicas.CountStartAsync(generation!, _metadata.HasOldFolder, cancellation);
         _logs = replicas is null ? Open(TopicOf) : await replicas.OpenAsync(Open, cancellation);
         var codecs = new CodecCache(_guard, options.State.SchemaBytes);
-        _broker = new KafkaBroker(PartsOf(options, configs, handles, time, loggers, levels) with
+        var node = ContextOf(options, configs, time, loggers);
+        var settings = SettingsOf(options, handles, time, loggers, levels) with
         {
             SchemaChecks = (topic, asked) => new TopicCheck(topic, asked, _metadata, codecs, hidesNames: options.Authorization is not null),
-            NewObjectStore = options is { Bucket.Name: not null, OpenBucket: { } open } ? () => open(options.Bucket) : null,
-            BucketAddress = options.Bucket.Address, Tiering = options.Tiering, CleanerNow = storage.CleanerNow,
-            SourceSeal = new(options.Cluster.IsCluster ? ClusterStart.SecretOf(options.Cluster, _files) : null),
-            MovedAt = movedAt, IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
+        };
+        var start = new NodeStart
+        {
+            DirectoryId = _directoryId, IncarnationId = incarnation, AdvanceGeneration = generation is null ? null : generation.Advance,
             HasCrashed = mayLackRecords, MayHaveLostRecords = hasCrashed && storage.Sync != SyncMode.Commit, ProbeMs = () => watch.Probe?.Facts.PendingMs ?? 0,
-        });
+        };
+        Func<IObjectStore>? newStore = options is { Bucket.Name: not null, OpenBucket: { } open } ? () => open(options.Bucket) : null;
+        var tiers = new TierSettings(_nodeId, newStore, options.Bucket.Address, options.Tiering, settings.Producers, time, loggers.CreateLogger("FlyMQ.Tiering"))
+        {
+            MovedAt = movedAt, CleanerNow = storage.CleanerNow, Configs = configs,
+        };
+        var seal = new SourceSeal(options.Cluster.IsCluster ? ClusterStart.SecretOf(options.Cluster, _files) : null);
+        var core = new BrokerCore(node, settings, start);
+        var (sharing, tiering, mirrors) = (new ShareGroupsFeature(core), new TieringFeature(core, tiers), new MirrorsFeature(core, seal));
+        Features = new AdminFeatures(sharing.Services, tiering, mirrors);
+        _broker = new KafkaBroker(core, [sharing, tiering, mirrors]);
         _page = new MetricsPage(_broker, _metadata, Sections(options, ofStart, time, exports), options.Metrics.MaxSeries, options.Metrics.MaxBytes);
         // It listens before clients of Kafka's protocol are served, so that whoever waits for the broker finds the API, too.
         var registryParts = RegistryPartsOf(options, handles, time);
         var registry = new Lazy<RegistryServices>(() => new(registryParts));
         _admin = AdminOf(options, watch, registry, codecs, time, loggers);
         _registry = options.Schemas.Enabled ? RegistryOf(options, registryParts, registry, loggers) : null;
-        _broker.WaitingAcls = _adminCluster is null ? _broker.WaitingAcls : new WaitingAcls(_adminCluster).ForAsync;
+        _adminCluster?.Mirrors.TakeControl();
         await _broker.StartAsync(cancellation);
-        _mirrors = _adminCluster is null ? null : new MirrorController(_adminCluster);
         _admin?.Open();
         _registry?.Open();
 
@@ -378,7 +389,7 @@ internal sealed class BrokerHost : IRunningBroker
         ];
         // A node of a cluster answers the admin APIs of the others, even without one of its own. Mirrors go on without one, too.
         var trail = _audit is null ? null : new TrailChecker(_files, folder!, _audit, readers);
-        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs, Registry = registry } : null;
+        _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), Features, watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs, Registry = registry } : null;
         var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, options.Schemas.Enabled ? registry : null, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
         var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
@@ -455,24 +466,30 @@ internal sealed class BrokerHost : IRunningBroker
         _hasNewAdmin = admin is not null;
     }
 
-    private BrokerParts PartsOf(
-        BrokerOptions options, ConfigResolver configs, HandleShares handles, TimeProvider time, ILoggerFactory loggers, LogLevels levels) => new()
+    private NodeContext ContextOf(BrokerOptions options, ConfigResolver configs, TimeProvider time, ILoggerFactory loggers) => new()
     {
         NodeId = _nodeId,
-        Rack = options.Node.Rack,
         DataDir = options.DataDir,
-        Listeners = [.. options.Listeners.Select(l => l.Binding)],
-        Advertised = options.Listeners.ToDictionary(l => l.Name, l => (l.Advertised.Host, l.Advertised.Port)),
         Metadata = _metadata,
         Nodes = _metadata.Nodes,
-        DirectoryId = _directoryId,
         Logs = _logs,
         Configs = configs,
         Authorizer = options.Authorization is { } authorization ? new Authorizer(authorization, () => _metadata.Image) : null,
-        Network = options.Network with { HandlesForConnections = handles.Connections },
         Work = new WorkLimits(options.MemoryBytes, Environment.ProcessorCount) { SharesProcess = _embedding is not null },
-        AroundProduce = _embedding?.AroundProduce,
         Guard = _guard!,
+        Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
+        Time = time,
+        Loggers = loggers,
+        Failed = _failed,
+    };
+
+    private BrokerSettings SettingsOf(BrokerOptions options, HandleShares handles, TimeProvider time, ILoggerFactory loggers, LogLevels levels) => new()
+    {
+        Rack = options.Node.Rack,
+        Listeners = [.. options.Listeners.Select(l => l.Binding)],
+        Advertised = options.Listeners.ToDictionary(l => l.Name, l => (l.Advertised.Host, l.Advertised.Port)),
+        Network = options.Network with { HandlesForConnections = handles.Connections },
+        AroundProduce = _embedding?.AroundProduce,
         Quotas = options.Quotas,
         Sasl = options.Sasl,
         Tls = options.Tls,
@@ -488,11 +505,7 @@ internal sealed class BrokerHost : IRunningBroker
         Tracing = _tracing?.Requests,
         Canary = options.Health.Canary,
         Authentication = _audit is null ? null : new AuditedLogins(_audit),
-        Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
-        Time = time,
-        Loggers = loggers,
         LogLevels = levels,
-        Failed = _failed,
     };
 
     private static BearerTokens TokensOf(BearerOptions options, TimeProvider time, ILoggerFactory loggers)
@@ -511,7 +524,7 @@ internal sealed class BrokerHost : IRunningBroker
         new SecuritySection(_broker),
         new QuotasSection(_broker),
         new TransactionsSection(_broker),
-        new ShareGroupsSection(_broker),
+        .. _broker.FeatureMetrics,
         new MessagesSection(),
         new TopicsSection(_nodeId),
         new UnattributedSection(),
@@ -522,8 +535,6 @@ internal sealed class BrokerHost : IRunningBroker
         .. options.Cluster.IsCluster ? [new ReplicationSection(_nodeId, _metadata, _broker.Partitions), new KnownGroupsSection(time)] : Array.Empty<IMetricsSection>(),
         new StorageSection(_logs),
         new CleanerSection(),
-        new TieringSection(() => _broker.Tiering?.Tiers),
-        new MirrorsSection(_broker),
         new RequestsSection(_broker),
         new ClientsSection(_broker),
         new JournalSection(_logs, options.DataDir),

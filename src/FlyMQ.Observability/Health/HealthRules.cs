@@ -164,13 +164,7 @@ internal static class HealthRules
             "logs_fenced", string.Create(CultureInfo.InvariantCulture, $"{fenced} partition logs take no more writes, among them {string.Join(", ", names)}; the broker's log says why."), Severe: false),
         { DamagedLogs: > 0 and var damaged } => new Problem(
             "logs_damaged", string.Create(CultureInfo.InvariantCulture, $"Partition logs with a missing or damaged file: {damaged}. The broker's log says which."), Severe: false),
-        { TieringStoppage: { } reason } => new Problem("tiering_stopped", $"{reason} Records of tiered topics stay on the disk.", Severe: false),
-        { IncompleteTiers: > 0 and var incomplete } => new Problem(
-            "tiering_incomplete", string.Create(CultureInfo.InvariantCulture, $"The bucket has lost records of {incomplete} partition{(incomplete == 1 ? "" : "s")}; flymq-cli tiering status says which."), Severe: false),
-        { HasTieringFailed: true } => new Problem("tiering_failing", "Tiered storage has had a failure in the last two minutes; the broker's log says which and why.", Severe: false),
-        { IsMirrorFailing: true } => new Problem("mirror_failing", "A mirror does not follow its source; flymq-cli mirror status says why.", Severe: false),
-        { RetentionHold: { } warning } => new Problem("retention_held", warning, Severe: false),
-        _ => null,
+        var serving => ProblemOfFeatures(serving, isOfGroups: false),
     };
 
     private static Problem? GroupsProblem(HealthFacts facts) => facts.Serving switch
@@ -183,12 +177,11 @@ internal static class HealthRules
             string.Create(CultureInfo.InvariantCulture, $"The transactional ids of {failed} partition(s) of __transaction_state cannot be loaded or written; the broker's log says why.")),
         { NearlyFullGroupMemory: { } key } => new Problem(
             "group_memory_high", $"Groups take over 90 % of {key}. At the limit new groups are refused. Delete groups that are not needed, or raise that setting.", Severe: false),
-        { StuckQueues: > 0 and var stuck } => new Problem(
-            "queue_full",
-            string.Create(CultureInfo.InvariantCulture, $"Share groups read no new jobs in {stuck} partition(s), because too many are delayed, blocked or dying. flymq-cli groups why has the cause."),
-            Severe: false),
-        _ => null,
+        var serving => ProblemOfFeatures(serving, isOfGroups: true),
     };
+
+    private static Problem? ProblemOfFeatures(ServingFacts? serving, bool isOfGroups) =>
+        serving?.FeatureProblems.Where(p => p.IsOfGroups == isOfGroups).MinBy(p => p.IsMinor) is { } first ? new Problem(first.Reason, first.Message, Severe: false) : null;
 
     // While one partition of __consumer_offsets works, its groups need the broker. A full disk may be why none does.
     private static Problem? OfAllGroups(Problem? groups, HealthFacts facts) =>

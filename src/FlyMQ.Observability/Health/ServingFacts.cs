@@ -1,3 +1,4 @@
+using FlyMQ.Broker;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Metadata.Raft;
 using FlyMQ.Observability.Health;
@@ -40,23 +41,8 @@ public sealed record ServingFacts
     /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none.</summary>
     public string? NearlyFullGroupMemory { get; init; }
 
-    /// <summary>The partitions in which a share group reads no new job, because too many wait that no worker can get.</summary>
-    internal int StuckQueues { get; init; }
-
-    /// <summary>Why tiered storage stands still, in a sentence; null if it does not.</summary>
-    internal string? TieringStoppage { get; init; }
-
-    /// <summary>The cluster's partitions of which the bucket lacks records.</summary>
-    internal int IncompleteTiers { get; init; }
-
-    /// <summary>Tiered storage has had a failure in the last two minutes.</summary>
-    internal bool HasTieringFailed { get; init; }
-
-    /// <summary>Says how many records of restored topics retention would take; null if none.</summary>
-    internal string? RetentionHold { get; init; }
-
-    /// <summary>This node is the controller, and a mirror has a stopped partition or cannot follow its source.</summary>
-    internal bool IsMirrorFailing { get; init; }
+    /// <inheritdoc cref="IFeature.Problems"/>
+    internal IReadOnlyList<FeatureProblem> FeatureProblems { get; init; } = [];
 
     /// <summary>Work was refused in the last minute, because it found no memory.</summary>
     public bool RefusedForMemory { get; init; }

@@ -203,6 +203,6 @@ public sealed class AuditedChangesTests : IAsyncLifetime
     {
         public HeldTrail Trail { get; } = new();
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Audit = Trail, Authorizer = new Authorizer(new AuthorizerOptions([Principal.Anonymous]), () => Metadata.Image) };
+        private protected override NodeContext Change(NodeContext node) => node with { Audit = Trail, Authorizer = new Authorizer(new AuthorizerOptions([Principal.Anonymous]), () => Metadata.Image) };
     }
 }

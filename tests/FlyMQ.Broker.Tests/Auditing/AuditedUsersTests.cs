@@ -108,6 +108,6 @@ public sealed class AuditedUsersTests
     {
         public HeldTrail Trail { get; } = new();
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Audit = Trail };
+        private protected override NodeContext Change(NodeContext node) => node with { Audit = Trail };
     }
 }

@@ -39,13 +39,13 @@ public sealed class GuardedBroker : SampleBroker
         await _authorizer!.CatchUpAsync();
     }
 
-    protected override BrokerParts Change(BrokerParts parts)
+    private protected override NodeContext Change(NodeContext node)
     {
         var rules = ResourceTypes.SelectMany(type => new[]
         {
             Allow(IPAddress.Loopback, AclOperation.All, type), Allow(Denied, AclOperation.All, type), Allow(Denied, AclOperation.All, type) with { Permission = AclPermission.Deny },
         });
         Assert.True(Metadata.ProposeAsync(new CreateAcls(Guid.NewGuid(), [.. rules]), CancellationToken.None).AsTask().IsCompletedSuccessfully);
-        return parts with { Authorizer = _authorizer = new Authorizer(new AuthorizerOptions([]), () => Metadata.Image) };
+        return node with { Authorizer = _authorizer = new Authorizer(new AuthorizerOptions([]), () => Metadata.Image) };
     }
 }

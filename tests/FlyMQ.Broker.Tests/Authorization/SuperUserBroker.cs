@@ -10,10 +10,10 @@ namespace FlyMQ.Broker.Tests.Authorization;
 /// <summary>A broker whose rules deny everybody everything. Its clients are super users all the same.</summary>
 public sealed class SuperUserBroker : SampleBroker
 {
-    protected override BrokerParts Change(BrokerParts parts)
+    private protected override NodeContext Change(NodeContext node)
     {
         var rules = GuardedBroker.ResourceTypes.Select(type => GuardedBroker.Allow(IPAddress.Loopback, AclOperation.All, type) with { Permission = AclPermission.Deny });
         Assert.True(Metadata.ProposeAsync(new CreateAcls(Guid.NewGuid(), [.. rules]), CancellationToken.None).AsTask().IsCompletedSuccessfully);
-        return parts with { Authorizer = new Authorizer(new AuthorizerOptions([Principal.Anonymous]), () => Metadata.Image) };
+        return node with { Authorizer = new Authorizer(new AuthorizerOptions([Principal.Anonymous]), () => Metadata.Image) };
     }
 }

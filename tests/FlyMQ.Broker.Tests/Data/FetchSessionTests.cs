@@ -203,7 +203,9 @@ public sealed class TwoSessionsBroker : TestBroker
 {
     internal FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
 
-    protected override BrokerParts Change(BrokerParts parts) => parts with { Time = Time, Fetch = new Fetching.FetchLimits { MaxSessions = 2 } };
+    private protected override NodeContext Change(NodeContext node) => node with { Time = Time };
+
+    private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Fetch = new Fetching.FetchLimits { MaxSessions = 2 } };
 }
 
 public sealed class FetchSessionEvictionTests(TwoSessionsBroker broker) : IClassFixture<TwoSessionsBroker>

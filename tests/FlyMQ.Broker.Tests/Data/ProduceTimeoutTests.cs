@@ -71,6 +71,6 @@ public sealed class ProduceTimeoutTests(ProduceTimeoutTests.StillBroker broker) 
 
         protected override bool Flushes => false;
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Time = Clock };
+        private protected override NodeContext Change(NodeContext node) => node with { Time = Clock };
     }
 }

@@ -477,10 +477,10 @@ public sealed class ProduceWorkTests(ProduceWorkTests.StoredBroker broker) : ICl
     {
         internal ILogStore Logs { get; private set; } = null!;
 
-        protected override BrokerParts Change(BrokerParts parts)
+        private protected override NodeContext Change(NodeContext node)
         {
-            Logs = parts.Logs;
-            return parts;
+            Logs = node.Logs;
+            return node;
         }
     }
 }

@@ -41,6 +41,6 @@ public sealed class ProducerFloodTests(ProducerFloodTests.SmallBroker broker) : 
     /// <summary>Nine producers crowd a partition, and an address has room for one more.</summary>
     public sealed class SmallBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Producers = new ProducerOptions { MaxProducersOfNode = 8, SureProducers = 1 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Producers = new ProducerOptions { MaxProducersOfNode = 8, SureProducers = 1 } };
     }
 }

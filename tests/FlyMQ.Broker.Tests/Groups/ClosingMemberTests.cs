@@ -51,6 +51,6 @@ public sealed class ClosingMemberTests(ClosingMemberTests.HurriedBroker broker) 
 
     public sealed class HurriedBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { RequestStallMs = 300 } };
     }
 }

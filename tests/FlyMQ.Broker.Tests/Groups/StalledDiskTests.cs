@@ -50,6 +50,6 @@ public sealed class StalledDiskTests(StalledDiskTests.StalledBroker broker) : IC
     {
         protected override bool Flushes => false;
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Groups = new CoordinatorOptions { CommitTimeoutMs = 300, ExpirationCheckIntervalMs = long.MaxValue } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Groups = new CoordinatorOptions { CommitTimeoutMs = 300, ExpirationCheckIntervalMs = long.MaxValue } };
     }
 }

@@ -271,6 +271,8 @@ public sealed class LowMemoryTests : IAsyncLifetime
             await done;
         }
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Guard = Guard, Groups = parts.Groups with { OffsetMemoryBytes = 2 << 20 }, Network = parts.Network with { ConnectionMemoryBytes = 1 << 20 } };
+        private protected override NodeContext Change(NodeContext node) => node with { Guard = Guard };
+
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Groups = settings.Groups with { OffsetMemoryBytes = 2 << 20 }, Network = settings.Network with { ConnectionMemoryBytes = 1 << 20 } };
     }
 }

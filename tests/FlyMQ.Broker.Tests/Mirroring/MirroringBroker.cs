@@ -23,7 +23,7 @@ internal sealed class MirroringBroker : TestBroker
 
     public MirroredTopic? Mark => Metadata.Image.Topics[Topic].Mirror;
 
-    public MirrorFigures? Figures => Broker.Mirroring?.Figures().FirstOrDefault(figures => figures.Id.Partition == 0);
+    public MirrorFigures? Figures => Mirrors.Copying?.Figures().FirstOrDefault(figures => figures.Id.Partition == 0);
 
     private WorkLimits? Work { get; init; }
 
@@ -81,18 +81,19 @@ internal sealed class MirroringBroker : TestBroker
         return Mark![0].Stop!;
     }
 
-    protected override BrokerParts Change(BrokerParts parts) =>
-        parts with
+    private protected override NodeContext Change(NodeContext node) => node with { Work = Work ?? node.Work };
+
+    private protected override TierSettings Change(TierSettings tiers) =>
+        tiers with
         {
-            Advertised = parts.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
-            Work = Work ?? parts.Work,
-            NewObjectStore = static () => new Tiering.MemoryStore(),
-            Tiering = new TieringOptions
-            {
-                MaxLagMs = 0,
-                CatalogIntervalMs = 10,
-                RoundMs = 10,
-            },
+            NewStore = static () => new Tests.Tiering.MemoryStore(),
+            Options = new TieringOptions { MaxLagMs = 0, CatalogIntervalMs = 10, RoundMs = 10 },
+        };
+
+    private protected override BrokerSettings Change(BrokerSettings settings) =>
+        settings with
+        {
+            Advertised = settings.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
         };
 
     protected override Storage.LogStoreOptions Change(Storage.LogStoreOptions options) =>

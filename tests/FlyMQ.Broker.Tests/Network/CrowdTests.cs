@@ -163,7 +163,7 @@ public sealed class CrowdTests(CrowdTests.SmallBroker broker) : IClassFixture<Cr
 
     public sealed class SmallBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { ConnectionMemoryBytes = Limit, RequestStallMs = 1000 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { ConnectionMemoryBytes = Limit, RequestStallMs = 1000 } };
     }
 }
 
@@ -202,7 +202,7 @@ public sealed class FullCrowdTests(FullCrowdTests.FullBroker broker) : IClassFix
 
     public sealed class FullBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { ConnectionMemoryBytes = Limit } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { ConnectionMemoryBytes = Limit } };
     }
 }
 
@@ -235,6 +235,6 @@ public sealed class FullConnectionMemoryTests(FullConnectionMemoryTests.FullBrok
 
     public sealed class FullBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { ConnectionMemoryBytes = Clients * (ConnectionMemory.BytesOfConnection + BlockPool.SmallBytes) } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { ConnectionMemoryBytes = Clients * (ConnectionMemory.BytesOfConnection + BlockPool.SmallBytes) } };
     }
 }

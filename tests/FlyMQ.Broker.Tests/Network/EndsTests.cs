@@ -174,7 +174,7 @@ public sealed class RequestMemoryTests(RequestMemoryTests.SmallMemoryBroker brok
 
     public sealed class SmallMemoryBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestMemoryBytes = 600_000 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { RequestMemoryBytes = 600_000 } };
     }
 }
 
@@ -208,7 +208,7 @@ public sealed class StalledRequestTests(StalledRequestTests.HurriedBroker broker
 
     public sealed class HurriedBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { RequestStallMs = 300, ConnectionsMaxIdleMs = 8000 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { RequestStallMs = 300, ConnectionsMaxIdleMs = 8000 } };
     }
 }
 

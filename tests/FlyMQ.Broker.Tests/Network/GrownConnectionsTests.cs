@@ -66,6 +66,6 @@ public sealed class GrownConnectionsTests(GrownConnectionsTests.SmallBroker brok
 
     public sealed class SmallBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { ConnectionMemoryBytes = MemoryBytes } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { ConnectionMemoryBytes = MemoryBytes } };
     }
 }

@@ -20,8 +20,8 @@ public sealed class ImpatientBroker : TestBroker
 {
     public const int MaxIdleMs = 600;
 
-    protected override BrokerParts Change(BrokerParts parts)
-        => parts with { Network = new NetworkLimits { ConnectionsMaxIdleMs = MaxIdleMs } };
+    private protected override BrokerSettings Change(BrokerSettings settings)
+        => settings with { Network = new NetworkLimits { ConnectionsMaxIdleMs = MaxIdleMs } };
 }
 
 public sealed class StartingTests
@@ -196,7 +196,7 @@ public sealed class FrameTests(FrameTests.SmallFramesBroker broker) : IClassFixt
 
     public sealed class SmallFramesBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { SocketRequestMaxBytes = MaxBytes } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { SocketRequestMaxBytes = MaxBytes } };
     }
 }
 
@@ -239,7 +239,7 @@ public sealed class ConnectionsPerAddressTests(ConnectionsPerAddressTests.TwoPer
 
     public sealed class TwoPerAddressBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { MaxConnectionsPerIp = 2 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { MaxConnectionsPerIp = 2 } };
     }
 }
 
@@ -260,7 +260,7 @@ public sealed class ConnectionsTests(ConnectionsTests.TwoInAllBroker broker) : I
 
     public sealed class TwoInAllBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { MaxConnections = 2 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { MaxConnections = 2 } };
     }
 }
 
@@ -271,6 +271,6 @@ public sealed class HandlesForConnectionsTests(HandlesForConnectionsTests.TwoHan
 
     public sealed class TwoHandlesBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Network = new NetworkLimits { HandlesForConnections = 2 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Network = new NetworkLimits { HandlesForConnections = 2 } };
     }
 }

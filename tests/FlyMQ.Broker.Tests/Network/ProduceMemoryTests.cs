@@ -121,7 +121,9 @@ public sealed class ProduceMemoryTests(ProduceMemoryTests.SmallBroker broker) : 
     {
         internal HeldLogs Logs { get; private set; } = null!;
 
-        protected override BrokerParts Change(BrokerParts parts) =>
-            parts with { Network = new NetworkLimits { ConnectionMemoryBytes = ConnectionBytes }, Logs = Logs = new HeldLogs((LogStore)parts.Logs) };
+        private protected override NodeContext Change(NodeContext node) => node with { Logs = Logs = new HeldLogs((LogStore)node.Logs) };
+
+        private protected override BrokerSettings Change(BrokerSettings settings) =>
+            settings with { Network = new NetworkLimits { ConnectionMemoryBytes = ConnectionBytes } };
     }
 }

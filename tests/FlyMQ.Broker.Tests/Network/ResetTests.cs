@@ -52,6 +52,6 @@ public sealed class ResetTests : IAsyncLifetime
     {
         public HeldLogs Logs { get; private set; } = null!;
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Logs = Logs = new HeldLogs((LogStore)parts.Logs) };
+        private protected override NodeContext Change(NodeContext node) => node with { Logs = Logs = new HeldLogs((LogStore)node.Logs) };
     }
 }

@@ -56,8 +56,7 @@ public sealed class CanaryTests
         {
             Listeners = [parts.Listeners[0] with { Protocol = protocol }],
             Tls = new TlsOptions { CertificateFile = file, KeyFile = TestCertificates.KeyOf(file), ClientAuthoritiesFile = certificates.AuthorityFile, ClientCertificates = ClientCertificates.Required },
-            Authorizer = new Authorizer(new AuthorizerOptions([]), () => parts.Metadata.Image),
-        });
+        }, hasRules: true);
         await broker.RoundsAsync(2);
         Assert.Equal((0L, 0L), broker.Broker.Authentications);
         Assert.Equal([AuditType.ClusterJoin], broker.Trail.Events.Select(e => e.Type));
@@ -167,7 +166,7 @@ public sealed class CanaryTests
         }
     }
 
-    private sealed class Watched(Func<BrokerParts, BrokerParts>? change) : TestBroker
+    private sealed class Watched(Func<BrokerSettings, BrokerSettings>? change, bool hasRules) : TestBroker
     {
         public const int TimeoutMs = 1000;
 
@@ -179,9 +178,9 @@ public sealed class CanaryTests
 
         public IPartitionLog? Log => Logs.Logs.SingleOrDefault(l => l.Topic == TopicNames.Canary);
 
-        public static async Task<Watched> StartAsync(Func<BrokerParts, BrokerParts>? change = null)
+        public static async Task<Watched> StartAsync(Func<BrokerSettings, BrokerSettings>? change = null, bool hasRules = false)
         {
-            var broker = new Watched(change);
+            var broker = new Watched(change, hasRules);
             await broker.InitializeAsync();
             return broker;
         }
@@ -195,10 +194,16 @@ public sealed class CanaryTests
 
         protected override LogStoreOptions Change(LogStoreOptions options) => options with { RetentionCheckIntervalMs = 100 };
 
-        protected override BrokerParts Change(BrokerParts parts)
+        private protected override NodeContext Change(NodeContext node) => node with
         {
-            Logs = new HeldLogs((LogStore)parts.Logs);
-            var watched = parts with { Logs = Logs, Audit = Trail, Canary = new CanaryOptions { IntervalMs = 10, TimeoutMs = TimeoutMs } };
+            Logs = Logs = new HeldLogs((LogStore)node.Logs),
+            Audit = Trail,
+            Authorizer = hasRules ? new Authorizer(new AuthorizerOptions([]), () => node.Metadata.Image) : null,
+        };
+
+        private protected override BrokerSettings Change(BrokerSettings settings)
+        {
+            var watched = settings with { Canary = new CanaryOptions { IntervalMs = 10, TimeoutMs = TimeoutMs } };
             return change?.Invoke(watched) ?? watched;
         }
     }

@@ -2,7 +2,11 @@ using System.Net;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Sharing;
+using FlyMQ.Broker.Tiering;
+using FlyMQ.Tiering;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
@@ -40,6 +44,12 @@ public class TestBroker : IAsyncLifetime
 
     internal KafkaBroker Broker => _broker;
 
+    internal ShareServices Sharing { get; private set; } = null!;
+
+    internal TieringFeature Tiering { get; private set; } = null!;
+
+    internal MirrorsFeature Mirrors { get; private set; } = null!;
+
     internal LogLevels LogLevels { get; } = new(LogLevel.Information);
 
     internal InMemoryMetadataQuorum Metadata { get; } = new(NodeId);
@@ -57,16 +67,22 @@ public class TestBroker : IAsyncLifetime
         await Metadata.ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), Features));
         var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = 1 << 20, JournalBytes = 4 << 20, ChunkBytes = 256 << 10, Threads = Flushes };
         _logs = LogStore.Open(OsFiles.Instance, Change(options), _ => new LogConfig(), TimeProvider.System, _faults.CreateLogger("FlyMQ.Storage"));
-        _broker = new KafkaBroker(Change(new BrokerParts
+        var node = Change(new NodeContext
         {
             NodeId = NodeId,
-            Rack = "rack-a",
             DataDir = _folder,
-            Listeners = [new ListenerBinding(Listener, IPAddress.Loopback, [], 0)],
-            Advertised = new Dictionary<string, (string, int?)> { [Listener] = ("broker.test", null) },
             Metadata = Metadata,
             Logs = _logs,
             Configs = new ConfigResolver(NodeId, StaticConfigs),
+            Time = TimeProvider.System,
+            Loggers = _faults,
+            Failed = _faults.Add,
+        });
+        var settings = Change(new BrokerSettings
+        {
+            Rack = "rack-a",
+            Listeners = [new ListenerBinding(Listener, IPAddress.Loopback, [], 0)],
+            Advertised = new Dictionary<string, (string, int?)> { [Listener] = ("broker.test", null) },
             Network = new NetworkLimits(),
             Fetch = new FetchLimits(),
             Topics = new TopicDefaults { OffsetsPartitions = 1, TransactionPartitions = 1 },
@@ -74,11 +90,13 @@ public class TestBroker : IAsyncLifetime
             Producers = new ProducerOptions(),
             Measuring = MeasuringLimits.None,
             Telemetry = new TelemetryLimits(),
-            Time = TimeProvider.System,
-            Loggers = _faults,
             LogLevels = LogLevels,
-            Failed = _faults.Add,
-        }));
+        });
+        var tiers = Change(new TierSettings(NodeId, null, new(StoreKind.S3, "", ""), new(), settings.Producers, node.Time, node.Loggers.CreateLogger("FlyMQ.Tiering")) { Configs = node.Configs });
+        var core = new BrokerCore(node, settings, new NodeStart());
+        var sharing = new ShareGroupsFeature(core);
+        (Sharing, Tiering, Mirrors) = (sharing.Services, new TieringFeature(core, tiers), new MirrorsFeature(core, new SourceSeal(null)));
+        _broker = new KafkaBroker(core, [sharing, Tiering, Mirrors]);
         await _broker.StartAsync(CancellationToken.None);
     }
 
@@ -125,8 +143,11 @@ public class TestBroker : IAsyncLifetime
 
     internal Task<Client> ConnectAsync() => Client.ConnectAsync(Address);
 
-    /// <summary>Lets a test class change the parts of its broker.</summary>
-    protected virtual BrokerParts Change(BrokerParts parts) => parts;
+    private protected virtual NodeContext Change(NodeContext node) => node;
+
+    private protected virtual BrokerSettings Change(BrokerSettings settings) => settings;
+
+    private protected virtual TierSettings Change(TierSettings tiers) => tiers;
 
     /// <summary>Lets a test class change the options of its logs.</summary>
     protected virtual LogStoreOptions Change(LogStoreOptions options) => options;

@@ -47,6 +47,6 @@ public sealed class CertificateMemoryTests(CertificateMemoryTests.Broker broker)
 
     public sealed class Broker : TlsTests.Broker
     {
-        protected override BrokerParts Change(BrokerParts parts) => base.Change(parts) with { Network = parts.Network with { ConnectionMemoryBytes = Limit } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => base.Change(settings) with { Network = settings.Network with { ConnectionMemoryBytes = Limit } };
     }
 }

@@ -103,9 +103,9 @@ public sealed class IntermediateAuthorityTests(IntermediateAuthorityTests.Broker
 
         internal IPEndPoint Mutual => Broker.Bound[2][0];
 
-        protected override BrokerParts Change(BrokerParts parts)
+        private protected override BrokerSettings Change(BrokerSettings settings)
         {
-            var changed = base.Change(parts);
+            var changed = base.Change(settings);
             var certificate = Certificates.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30));
             var authorities = Path.Combine(Certificates.Folder, "intermediate.pem");
             File.WriteAllLines(authorities, [Trusted.ExportCertificatePem(), Expired.ExportCertificatePem()]);

@@ -23,7 +23,9 @@ public class SaslBroker : TestBroker, IAuthenticationObserver
 
     protected virtual SaslOptions Options => new();
 
-    protected override BrokerParts Change(BrokerParts parts)
+    private protected override NodeContext Change(NodeContext node) => node with { Loggers = Log = new WarningLog(node.Loggers.CreateLogger("FlyMQ")) };
+
+    private protected override BrokerSettings Change(BrokerSettings settings)
     {
         foreach (var mechanism in Enum.GetValues<ScramMechanism>())
         {
@@ -32,13 +34,12 @@ public class SaslBroker : TestBroker, IAuthenticationObserver
             Assert.True(Metadata.ProposeAsync(new AlterScramCredentials(Guid.NewGuid(), [.. new[] { "anna", "ben", "carl" }.Select(user => new ScramChange(user, mechanism, credential))])).AsTask().GetAwaiter().GetResult().IsOk);
         }
 
-        return parts with
+        return settings with
         {
-            Listeners = [.. parts.Listeners, new ListenerBinding("guarded", IPAddress.Loopback, [], 0, SecurityProtocol.SaslPlaintext)],
-            Advertised = new Dictionary<string, (string, int?)>(parts.Advertised) { ["guarded"] = ("broker.test", null) },
+            Listeners = [.. settings.Listeners, new ListenerBinding("guarded", IPAddress.Loopback, [], 0, SecurityProtocol.SaslPlaintext)],
+            Advertised = new Dictionary<string, (string, int?)>(settings.Advertised) { ["guarded"] = ("broker.test", null) },
             Sasl = Options,
             Authentication = this,
-            Loggers = Log = new WarningLog(parts.Loggers.CreateLogger("FlyMQ")),
         };
     }
 

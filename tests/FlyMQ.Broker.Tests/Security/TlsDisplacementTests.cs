@@ -51,6 +51,6 @@ public sealed class TlsDisplacementTests(TlsDisplacementTests.Broker broker) : I
 
     public sealed class Broker : TlsTests.Broker
     {
-        protected override BrokerParts Change(BrokerParts parts) => base.Change(parts) with { Network = parts.Network with { ConnectionMemoryBytes = Limit } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => base.Change(settings) with { Network = settings.Network with { ConnectionMemoryBytes = Limit } };
     }
 }

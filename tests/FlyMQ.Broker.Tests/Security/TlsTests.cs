@@ -183,9 +183,9 @@ public sealed class TlsTests(TlsTests.Broker broker) : IClassFixture<TlsTests.Br
 
         internal DateTimeOffset Expiry => Broker.CertificateExpiry!.Value;
 
-        protected override BrokerParts Change(BrokerParts parts)
+        private protected override BrokerSettings Change(BrokerSettings settings)
         {
-            var changed = base.Change(parts);
+            var changed = base.Change(settings);
             Assert.True(PrincipalRules.TryParse("RULE:^CN=(.*?),OU=.*$/$1/L", out var rules));
             var certificate = Certificates.Issue("broker.pem", "CN=broker", TimeSpan.FromDays(30));
             return changed with

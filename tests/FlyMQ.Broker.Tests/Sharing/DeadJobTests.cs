@@ -161,7 +161,7 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
         var (stopped, worker, memory) = (
             await greedy.JoinAsync(),
             await modest.JoinAsync(),
-            own.Broker.Sharing.Parts.Memory
+            own.Sharing.Parts.Memory
         );
         memory.Change(memory.Limit, greedy.Group);
         string[] jobs = [.. Enumerable.Range(0, 1000).Select(n => $"{n}=later{Tomorrow}"), "due=now"];

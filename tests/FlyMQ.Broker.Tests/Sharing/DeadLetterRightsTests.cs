@@ -130,7 +130,7 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
         await upgraded.InitializeAsync();
         await using var client = await upgraded.ConnectAsync();
         string? Problem(string group) =>
-            DeadLetterRights.Problem(group, "jobs", "dlq.b", upgraded.Broker.Sharing.Parts);
+            DeadLetterRights.Problem(group, "jobs", "dlq.b", upgraded.Metadata.Image, upgraded.Sharing.Parts.Access);
         await AlterConfigsTests.AlterAsync(client, GroupResource, "renamed", (DeadLetterTopic, Set, "dlq.a"));
         foreach (var group in (string[])["old", "renamed", "prepared"])
         {
@@ -156,7 +156,7 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
         await using var scene = await ShareScene.OpenAsync(own);
         await own.AddAsync(Rule(AclOperation.AlterConfigs, scene.Group) with { ResourceType = AclResourceType.Group });
         await using var user = await Client.ConnectAsync(own.Address, GuardedBroker.Stranger);
-        string? Problem() => DeadLetterRights.Problem(scene.Group, scene.Topic, "dlq.all", own.Broker.Sharing.Parts);
+        string? Problem() => DeadLetterRights.Problem(scene.Group, scene.Topic, "dlq.all", own.Metadata.Image, own.Sharing.Parts.Access);
         Assert.Null(Problem());
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, await AlterAsync(user, scene, (Ttl, Set, "1")));
@@ -217,7 +217,7 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
 
     private async Task UntilRefusedAsync(ShareScene scene, string reason, params string[] earlierLetters)
     {
-        var share = broker.Broker.Sharing.Shares.All.Single(one => one.Key.Group == scene.Group);
+        var share = broker.Sharing.Shares.All.Single(one => one.Key.Group == scene.Group);
         await Until.TrueAsync(
             () => Task.FromResult(share.LetterProblem?.Contains(reason, StringComparison.Ordinal) == true),
             "the letter is refused"

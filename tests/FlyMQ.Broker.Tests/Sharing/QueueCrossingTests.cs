@@ -146,7 +146,7 @@ public sealed class QueueCrossingTests(ShareBroker broker) : IClassFixture<Share
 
         var letters = new LetterList(default, 0, 2, [(0, 0), (1, 1)]) { Listed = [0, 1] };
         var redrive = new RedriveShare(ShareOf(broker, scene).Key, letters);
-        var answer = await broker.Broker.Sharing.Leaders.RedriveAsync(redrive, default);
+        var answer = await broker.Sharing.Leaders.RedriveAsync(redrive, default);
         await RedriveAsync(broker, scene);
 
         Assert.Equal([RedriveOutcome.Redriven, RedriveOutcome.Earlier], answer.Outcomes);

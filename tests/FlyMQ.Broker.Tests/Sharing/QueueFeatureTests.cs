@@ -46,7 +46,7 @@ public sealed class QueueFeatureTests(ShareBroker broker) : IClassFixture<ShareB
         await scene.ProduceAsync("a", "b");
         await worker.FetchAsync(maxRecords: 1);
         await worker.AcknowledgeAsync(Reject, 0);
-        var before = own.Broker.Sharing.Shares.All.Single();
+        var before = own.Sharing.Shares.All.Single();
 
         await own.BeginNewLifeAsync();
         await Until.TrueAsync(
@@ -154,7 +154,7 @@ public sealed class QueueFeatureTests(ShareBroker broker) : IClassFixture<ShareB
         await own.InitializeAsync();
         await using var scene = await ShareScene.OpenAsync(own);
         var worker = await scene.JoinAsync();
-        var memory = own.Broker.Sharing.Parts.Memory;
+        var memory = own.Sharing.Parts.Memory;
         memory.Change(memory.Limit * 3 / 2, payer: "");
         await scene.ProduceAsync([.. Enumerable.Range(0, 300).Select(n => $"{n}")]);
 
@@ -228,7 +228,7 @@ public sealed class QueueFeatureTests(ShareBroker broker) : IClassFixture<ShareB
 
         var letters = new LetterList(default, 0, 3, [(0, 0), (1, 1), (2, -1)]) { Listed = [0] };
         var redrive = new RedriveShare(new ShareKey(scene.Group, new TopicIdPartition(scene.TopicId, 0)), letters);
-        var redriven = await broker.Broker.Sharing.Leaders.RedriveAsync(redrive, default);
+        var redriven = await broker.Sharing.Leaders.RedriveAsync(redrive, default);
         Assert.Equal(ErrorCode.None, redriven.Error);
         Assert.Equal([RedriveOutcome.Redriven, RedriveOutcome.Unfinished, RedriveOutcome.Deleted], redriven.Outcomes);
         Assert.Equal("stale", await worker.FetchAsync());

@@ -113,10 +113,10 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
 
         // Counts wait in the window until the leader has heard of the group from its coordinator.
         await Until.TrueAsync(
-            () => Task.FromResult(own.Broker.Sharing.LabelOf(scene.Group) is not null),
+            () => Task.FromResult(own.Sharing.LabelOf(scene.Group) is not null),
             "the group's label"
         );
-        var counters = own.Broker.Sharing.Outcomes.Collect(own.Broker.Sharing.Shares.All);
+        var counters = own.Sharing.Outcomes.Collect(own.Sharing.Shares.All);
         Assert.Equal(1, Assert.Single(counters).Value[Partitions.Sharing.ShareEvent.Deleted]);
     }
 
@@ -131,7 +131,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await worker.AcknowledgeAsync(Accept, 0);
 
         // This leader finishes the offsets 1 and 2, which the next one does not have.
-        own.Broker.Sharing.Shares.All.Single().Change(window => window.SkipDeleted(3, default));
+        own.Sharing.Shares.All.Single().Change(window => window.SkipDeleted(3, default));
         await scene.UntilProgressAsync(3, 0);
         await ElectAsync(own);
         await scene.ProduceAsync("b", "c", "d");
@@ -185,7 +185,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await second.ProduceAsync("b");
 
         await Until.TrueAsync(async () => await late.FetchAsync(waitMs: 30) == "b", "the second group's turn");
-        Assert.Equal(second.Group, own.Broker.Sharing.Shares.All.Single().Key.Group);
+        Assert.Equal(second.Group, own.Sharing.Shares.All.Single().Key.Group);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         var shard = own.Broker.Partitions.Find("__consumer_offsets", 0)!;
         shard.Resign(shard.View.LeaderEpoch);
         var waiting = other.FetchAsync();
-        var counters = own.Broker.Sharing.Shares.All.Single().Counters;
+        var counters = own.Sharing.Shares.All.Single().Counters;
         await Until.TrueAsync(
             () => Task.FromResult(counters[Partitions.Sharing.ShareEvent.DeliveryLimit] == 1),
             "the end of the lock"
@@ -243,7 +243,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await own.InitializeAsync();
         await using var scene = await ShareScene.OpenAsync(own);
         await using var greedy = await Client.ConnectAsync(own.Address, IPAddress.Parse("127.0.0.2"));
-        var partitions = takesPartitions ? own.Broker.Sharing.Parts.Work.SessionPartitions : 0;
+        var partitions = takesPartitions ? own.Sharing.Parts.Work.SessionPartitions : 0;
         async Task<ErrorCode> OpenAsync(string member, int count) =>
             (
                 await greedy.AskAsync(
@@ -288,7 +288,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
 
     private static async Task ElectAsync(ShareBroker own)
     {
-        var before = own.Broker.Sharing.Shares.All.Single();
+        var before = own.Sharing.Shares.All.Single();
         await own.BeginNewLifeAsync();
         await Until.TrueAsync(
             () => Task.FromResult(before.HasEnded && before.Partition.View.IsLeader),
@@ -298,20 +298,21 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
 
     /// <summary>So much that even a group which holds little gets no more.</summary>
     private static void TakeMemory(ShareBroker own) =>
-        own.Broker.Sharing.Parts.Memory.Change(own.Broker.Sharing.Parts.Memory.Limit * 3 / 2, payer: "");
+        own.Sharing.Parts.Memory.Change(own.Sharing.Parts.Memory.Limit * 3 / 2, payer: "");
 
     private static int WaitingRecords(ShareBroker own) =>
-        own.Broker.Sharing.Shares.All.Single().Totals is var totals
+        own.Sharing.Shares.All.Single().Totals is var totals
             ? totals.Available + totals.Delayed + totals.Acquired
             : 0;
 
     private sealed class FewSessionsBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) =>
-            parts with
+        private protected override NodeContext Change(NodeContext node) => node with { Work = node.Work with { MemoryBytes = 256 << 20 } };
+
+        private protected override BrokerSettings Change(BrokerSettings settings) =>
+            settings with
             {
                 Groups = new() { Groups = new() { Share = new() { MaxSessions = 2 } } },
-                Work = parts.Work with { MemoryBytes = 256 << 20 },
             };
     }
 }

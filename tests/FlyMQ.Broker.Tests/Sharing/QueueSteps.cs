@@ -32,7 +32,7 @@ internal static class QueueSteps
     public static Partition PartitionOf(TestBroker at, ShareScene scene) => at.Broker.Partitions.Find(scene.Topic, 0)!;
 
     public static LedShare ShareOf(TestBroker at, ShareScene scene) =>
-        at.Broker.Sharing.Shares.Find(new(scene.Group, new(scene.TopicId, 0)))!;
+        at.Sharing.Shares.Find(new(scene.Group, new(scene.TopicId, 0)))!;
 
     public static List<string> DeadOf(TestBroker at, ShareScene scene)
     {
@@ -43,7 +43,7 @@ internal static class QueueSteps
     }
 
     public static async Task RedriveAsync(TestBroker at, ShareScene scene) =>
-        await at.Broker.Sharing.Leaders.ChangeDeadAsync(new(ShareOf(at, scene).Key, new(Discards: false)), default);
+        await at.Sharing.Leaders.ChangeDeadAsync(new(ShareOf(at, scene).Key, new(Discards: false)), default);
 
     public static async Task<string> FetchAsync(Worker worker, int jobs)
     {

@@ -146,7 +146,7 @@ public sealed class ShareDeliveryTests(ShareBroker broker) : IClassFixture<Share
         await worker.FetchAsync();
         await worker.TryAcknowledgeAsync((0, 0, [(sbyte)Accept]), (2, 3, [(sbyte)Accept, (sbyte)Release]));
         await own.SettledAsync(scene.TopicId);
-        var before = own.Broker.Sharing.Shares.All.Single();
+        var before = own.Sharing.Shares.All.Single();
 
         await own.BeginNewLifeAsync();
         await Until.TrueAsync(
@@ -268,7 +268,7 @@ public sealed class ShareDeliveryTests(ShareBroker broker) : IClassFixture<Share
         }
 
         Assert.Equal([$"{values[0]} {values[1]}", values[2]], [await worker.FetchAsync(), await worker.FetchAsync()]);
-        await Until.TrueAsync(() => Task.FromResult(broker.Broker.Sharing.Answers.Held == 0), "the memory is free");
+        await Until.TrueAsync(() => Task.FromResult(broker.Sharing.Answers.Held == 0), "the memory is free");
     }
 
     private static async Task TransactAsync(ShareScene scene, string value, bool commits, string? meanwhile = null)

@@ -166,7 +166,7 @@ public sealed class ShareGroupTests(ShareBroker broker) : IClassFixture<ShareBro
             }
         );
 
-        await Until.TrueAsync(() => Task.FromResult(own.Broker.Sharing.Parts.Memory.Used == 0), "the window is gone");
+        await Until.TrueAsync(() => Task.FromResult(own.Sharing.Parts.Memory.Used == 0), "the window is gone");
         Assert.Empty((await scene.Admin.AskAsync(all)).Groups[0].Topics);
     }
 

@@ -25,7 +25,7 @@ public class ShareBroker : TestBroker
             ["group.share.min.session.timeout.ms"] = "1",
         };
 
-    protected override BrokerParts Change(BrokerParts parts)
+    private protected override BrokerSettings Change(BrokerSettings settings)
     {
         var share = new ShareGroupOptions();
         share = share with
@@ -34,7 +34,7 @@ public class ShareBroker : TestBroker
             HeartbeatIntervalMs = share.HeartbeatIntervalMs with { Min = 1 },
             SessionTimeoutMs = share.SessionTimeoutMs with { Min = 1 },
         };
-        return parts with { Groups = parts.Groups with { Groups = parts.Groups.Groups with { Share = share } } };
+        return settings with { Groups = settings.Groups with { Groups = settings.Groups.Groups with { Share = share } } };
     }
 }
 

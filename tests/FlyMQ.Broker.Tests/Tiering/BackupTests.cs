@@ -257,7 +257,7 @@ public sealed class BackupTests
 
     private static async Task<IEnumerable<BackupProblem>> BackUpAsync(TieredBroker broker, Guid topicId)
     {
-        var backup = new Backup(broker.Broker.Tiering!.Tiers) { Earlier = EarlierUploads.Required };
+        var backup = new Backup(broker.Tiering.Tiers!) { Earlier = EarlierUploads.Required };
         return (await backup.RunAsync([new(topicId, 0)], waitMs: 120_000, default)).Values;
     }
 
@@ -270,7 +270,7 @@ public sealed class BackupTests
     private static List<(long Start, long End)> CatalogedOffsets(TieredBroker broker, Guid topicId) =>
         [
             .. from stored in broker.Store.Objects.ToArray()
-            let id = broker.Broker.Tiering!.Tiers.Bucket.Keys.CatalogOrNull(stored.Key)
+            let id = broker.Tiering.Tiers!.Bucket.Keys.CatalogOrNull(stored.Key)
             where id is not null
             let pointer = CatalogFormat.Decode(id.Value, stored.Value).PointerOrNull(new(topicId, 0))
             where pointer is not null

@@ -104,14 +104,19 @@ internal sealed class TieredBroker : ShareBroker
         return (response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
     }
 
-    protected override BrokerParts Change(BrokerParts parts) =>
-        base.Change(parts) with
+    private protected override TierSettings Change(TierSettings tiers) =>
+        tiers with
         {
-            Advertised = parts.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
-            NewObjectStore = () => Store,
-            BucketAddress = new(StoreKind.S3, "records", "brokers"),
-            Tiering = Options,
+            NewStore = () => Store,
+            Address = new(StoreKind.S3, "records", "brokers"),
+            Options = Options,
             CleanerNow = static () => new() { BackoffMs = 10 },
+        };
+
+    private protected override BrokerSettings Change(BrokerSettings settings) =>
+        base.Change(settings) with
+        {
+            Advertised = settings.Advertised.ToDictionary(each => each.Key, _ => ("127.0.0.1", (int?)null)),
         };
 
     protected override Storage.LogStoreOptions Change(Storage.LogStoreOptions options) =>

@@ -57,7 +57,7 @@ public sealed class TieredTopicTests
         Assert.Equal(refusal, await TryCreateAsync(client, TieredBroker.Tiered));
         await client.CreateAsync(Topic);
         Assert.Equal(refusal, await TieredBroker.SetAsync(client, Topic, TieredBroker.Tiered));
-        Assert.Null(broker.Broker.Tiering);
+        Assert.Null(broker.Tiering.Tiers);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class TieredTopicTests
         await using var client = await broker.ConnectAsync();
         await client.CreateAsync(Topic, 1, ("remote.storage.enable", "true"));
         await client.AppendAsync(Topic, Batches.Of("a"));
-        var (log, tiered) = (broker.PartitionOf(Topic).Log, broker.Broker.Tiering!.Tiers.Logs().Single());
+        var (log, tiered) = (broker.PartitionOf(Topic).Log, broker.Tiering.Tiers!.Logs().Single());
         await TieredBroker.UntilAsync(() => tiered.Bounds.End.Value == 1, "the upload");
         Assert.Equal(0, tiered.LagBytes);
 
@@ -188,7 +188,7 @@ public sealed class TieredTopicTests
         await client.CreateAsync(Topic, 1, TieredBroker.Tiered);
         await client.AppendAsync(Topic, Batches.Of("old"));
         await broker.TierAsync(client, Topic);
-        var (log, events) = (broker.PartitionOf(Topic).Log, broker.Broker.Tiering!.Tiers.Parts.Events);
+        var (log, events) = (broker.PartitionOf(Topic).Log, broker.Tiering.Tiers!.Parts.Events);
 
         Assert.False(events.HasFailed);
 

@@ -205,6 +205,6 @@ public sealed class CreateTopicsTests(CreateTopicsTests.ThreePartitionsBroker br
 
     public sealed class ThreePartitionsBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) => parts with { Topics = new TopicDefaults { NumPartitions = 3 } };
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Topics = new TopicDefaults { NumPartitions = 3 } };
     }
 }

@@ -79,7 +79,7 @@ public sealed class DeleteTopicsTests(TestBroker broker) : IClassFixture<TestBro
 /// <summary>Neither deletes topics nor makes them by itself.</summary>
 public sealed class StrictBroker : TestBroker
 {
-    protected override BrokerParts Change(BrokerParts parts) => parts with { Topics = new TopicDefaults { AllowDelete = false, AutoCreate = false } };
+    private protected override BrokerSettings Change(BrokerSettings settings) => settings with { Topics = new TopicDefaults { AllowDelete = false, AutoCreate = false } };
 }
 
 public sealed class DeletionDisabledTests(StrictBroker broker) : IClassFixture<StrictBroker>

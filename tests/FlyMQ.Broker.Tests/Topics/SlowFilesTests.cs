@@ -124,10 +124,10 @@ public sealed class SlowFilesTests(SlowFilesTests.HoldingBroker broker) : IClass
     {
         internal HeldLogs Logs { get; private set; } = null!;
 
-        protected override BrokerParts Change(BrokerParts parts)
+        private protected override NodeContext Change(NodeContext node)
         {
-            Logs = new HeldLogs((LogStore)parts.Logs);
-            return parts with { Logs = Logs };
+            Logs = new HeldLogs((LogStore)node.Logs);
+            return node with { Logs = Logs };
         }
     }
 }

@@ -157,9 +157,9 @@ public sealed class SpansTests(SpansTests.Traced broker) : IClassFixture<SpansTe
 
         protected override bool Flushes => !IsStalled;
 
-        protected override BrokerParts Change(BrokerParts parts) => parts with
+        private protected override BrokerSettings Change(BrokerSettings settings) => settings with
         {
-            Tracing = Tracing = new RequestTracing(new TraceSettings { SampleRate = Rate }, new SpanBudget(1_000_000, parts.Time), parts.Time, seed: 1),
+            Tracing = Tracing = new RequestTracing(new TraceSettings { SampleRate = Rate }, new SpanBudget(1_000_000, TimeProvider.System), TimeProvider.System, seed: 1),
         };
     }
 

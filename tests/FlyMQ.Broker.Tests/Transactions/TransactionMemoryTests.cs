@@ -44,10 +44,10 @@ public sealed class TransactionMemoryTests(TransactionMemoryTests.SmallBroker br
 
     public sealed class SmallBroker : TestBroker
     {
-        protected override BrokerParts Change(BrokerParts parts) =>
-            parts with
+        private protected override BrokerSettings Change(BrokerSettings settings) =>
+            settings with
             {
-                Groups = parts.Groups with
+                Groups = settings.Groups with
                 {
                     OffsetMemoryBytes = Limit,
                     Transactions = new() { MemoryBytes = Limit },

@@ -103,7 +103,7 @@ public sealed class EarnedBucketTests : IDisposable
             info is { Losses: [{ State: "lost" }] }
         );
         Assert.Equal([new("cold", 0, 2, 2, 1, "lost")], tiering.Losses);
-        Assert.Equal(1, node.IncompleteTiers);
+        Assert.Contains("records of 1 partition;", node.IncompleteTiers);
         Assert.Contains(
             "1 offsets from 2 to 2 of partition 0",
             await node.Api.ChangeAsync("DELETE tiering/losses/cold"),

@@ -86,9 +86,10 @@ internal sealed class TieredNode : IAsyncDisposable
 
     public int? AdminPort => _broker!.AdminPort;
 
-    public NodeTiers Tiers => ((BrokerHost)_broker!).Kafka.Tiering!.Tiers;
+    public NodeTiers Tiers => ((BrokerHost)_broker!).Features.Tiering.Tiers!;
 
-    public int IncompleteTiers => ((BrokerHost)_broker!).Look().IncompleteTiers;
+    public string? IncompleteTiers =>
+        ((BrokerHost)_broker!).Look().FeatureProblems.SingleOrDefault(p => p.Reason == "tiering_incomplete")?.Message;
 
     public ClusterImage Image => Tiers.Parts.Image();
 
@@ -187,7 +188,7 @@ internal sealed class TieredNode : IAsyncDisposable
 
     /// <summary>All partitions of the topic. Tiering starts only with the first tiered topic, which a mirror creates late.</summary>
     public bool Leads(string topic) =>
-        ((BrokerHost)_broker!).Kafka.Tiering is not null
+        ((BrokerHost)_broker!).Features.Tiering.Tiers is not null
         && Tiers.Logs().Count(log => log.Partition is { View.IsLeader: true } led && led.Topic == topic)
             == Image.TopicOrNull(topic)?.Partitions.Length;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Metrics.Sections;
 using FlyMQ.Server.Health;
@@ -57,13 +58,9 @@ public sealed class HealthRulesTests
         new("one log damaged", Well with { Serving = Serving with { DamagedLogs = 1 } }, null, null, "degraded"),
         new("one log fenced", Well with { Serving = Serving with { FencedLogs = 1 } }, null, null, "degraded"),
         new("some groups cannot be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 49 } }, null, null, "unhealthy"),
-        new("a mirror fails", Well with { Serving = Serving with { IsMirrorFailing = true } }, null, null, "degraded"),
-        new("retention waits for an operator", Well with { Serving = Serving with { RetentionHold = "3 records would go." } }, null, null, "degraded"),
-        new("the bucket fails", Well with { Serving = Serving with { HasTieringFailed = true } }, null, null, "degraded"),
-        new("the bucket lacks records", Well with { Serving = Serving with { IncompleteTiers = 2 } }, null, null, "degraded"),
-        new("tiering has stopped", Well with { Serving = Serving with { TieringStoppage = "It has no bucket." } }, null, null, "degraded"),
+        new("a feature has a problem", WithProblems(new FeatureProblem("mirror_failing", "A mirror fails.")), null, null, "degraded"),
         new("the offsets of groups nearly fill their memory", Well with { Serving = Serving with { NearlyFullGroupMemory = "offsets.memory_bytes" } }, null, null, "degraded"),
-        new("a queue reads no new jobs", Well with { Serving = Serving with { StuckQueues = 1 } }, null, null, "degraded"),
+        new("a feature has a problem with groups", WithProblems(new FeatureProblem("queue_full", "A queue is full.") { IsOfGroups = true }), null, null, "degraded"),
         new("no group can be loaded", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50 } }, null, "groups_unavailable", "unhealthy"),
         new("no group can be written to a full disk", Well with { Serving = Serving with { GroupShards = 50, FailedGroupShards = 50, StorageFull = true } }, null, null, "unhealthy"),
 
@@ -91,7 +88,21 @@ public sealed class HealthRulesTests
 
     private static HealthFacts InCluster(ClusterFacts cluster, int? leader = 1) => Well with { Serving = Serving with { Cluster = cluster, LeaderId = leader } };
 
+    private static HealthFacts WithProblems(params FeatureProblem[] problems) => Well with { Serving = Serving with { FeatureProblems = problems } };
+
     public static TheoryData<string> Names => [.. Cases.Select(c => c.Name)];
+
+    [Fact]
+    public void Each_check_shows_the_first_problem_of_its_features_that_is_not_minor()
+    {
+        var facts = WithProblems(
+            new("queue_full", "A queue is full.") { IsOfGroups = true },
+            new("retention_held", "Retention waits.") { IsMinor = true },
+            new("mirror_failing", "A mirror fails."),
+            new("later", "Another one."));
+        var checks = Verdict(facts, 0).Body.Checks;
+        Assert.Equal(("mirror_failing", "queue_full"), (checks.Logs.Reason, checks.Groups.Reason));
+    }
 
     [Theory]
     [MemberData(nameof(Names))]

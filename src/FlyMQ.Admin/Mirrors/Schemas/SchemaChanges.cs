@@ -12,7 +12,7 @@ namespace FlyMQ.Admin.Mirrors.Schemas;
 /// <summary>Makes the steps of <see cref="SchemaRules"/>. The audit trail has them under the mirror's name.</summary>
 /// <param name="findings">Takes what this cluster refuses.</param>
 internal sealed class SchemaChanges(
-    AdminCluster cluster,
+    MirrorCluster cluster,
     MirrorImage mirror,
     Findings findings,
     CancellationToken cancellation
@@ -23,7 +23,7 @@ internal sealed class SchemaChanges(
 
     private readonly AuditOrigin _origin = new(User: null, ClientIp: null, ClientId: $"flymq-mirror-{mirror.Name}");
 
-    private IMetadataQuorum Metadata => cluster.Backend.Parts.Metadata;
+    private IMetadataQuorum Metadata => cluster.Node.Metadata;
 
     /// <inheritdoc cref="ReserveSchemaIds"/>
     public async Task ReserveIdsAsync(long sourceNextId)
@@ -42,7 +42,7 @@ internal sealed class SchemaChanges(
     public async Task<bool> TryMakeAsync(List<SchemaStep> steps, long seen)
     {
         var (changes, revisions) = (
-            new AuditedChanges(Metadata, cluster.Backend.Parts.Audit),
+            new AuditedChanges(Metadata, cluster.Node.Audit),
             new Dictionary<string, long>()
         );
         foreach (var some in Chunks(steps))

@@ -12,7 +12,7 @@ namespace FlyMQ.Admin.Mirrors.Schemas;
 /// Copies the schemas of one mirror on one node: for the controller's rounds, for a promotion, and whenever fetched
 /// records may name a new id. Callers take turns, and share a turn that has begun after their call.
 /// </summary>
-internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id) : ISchemaCopy, IAsyncDisposable
+internal sealed class SchemaFollower(MirrorCluster cluster, string name, Guid id) : ISchemaCopy, IAsyncDisposable
 {
     /// <summary>What follows it in a partition's error may name a subject.</summary>
     public const string RecordsWait = "The records wait for their schemas.";
@@ -32,10 +32,10 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
     /// <summary>The mirror's revision and the source's mark of the last reading that has brought all ids.</summary>
     private volatile Tuple<long, string?>? _covered;
 
-    private TimeProvider Time => cluster.Backend.Parts.Time;
+    private TimeProvider Time => cluster.Node.Time;
 
     private MirrorImage? Mirror =>
-        cluster.Backend.Parts.Metadata.Image.Mirrors.GetValueOrDefault(name)
+        cluster.Node.Metadata.Image.Mirrors.GetValueOrDefault(name)
             is { IsPromoted: false, Settings.CopiesSchemas: true } found
         && found.Id == id
             ? found
@@ -44,14 +44,14 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
     /// <summary>Copies what a promotion must not leave behind.</summary>
     /// <param name="findings">Takes what is in the way.</param>
     public static async Task CatchUpAsync(
-        AdminCluster cluster,
+        MirrorCluster cluster,
         MirrorImage mirror,
         Findings findings,
         Findings warnings,
         CancellationToken cancellation
     )
     {
-        if (cluster.Backend.Broker.SchemaCopies.Of(mirror.Id) is { } copy)
+        if (cluster.Mirrors.SchemaCopies.Of(mirror.Id) is { } copy)
         {
             var (problems, notes) = await copy.CopyAsync(cancellation);
             findings.AddRange(problems, []);
@@ -198,7 +198,7 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
         CancellationToken cancellation
     )
     {
-        var metadata = cluster.Backend.Parts.Metadata;
+        var metadata = cluster.Node.Metadata;
         if (Mirror?.Revision is not { } revision)
         {
             return true;
@@ -234,7 +234,7 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
     private sealed record Reading(Findings Findings, string? Obstacle, long EndedAt);
 
     /// <summary>A connection to the source's registry, and the last thing that it was used for. Its turn guards both.</summary>
-    private sealed class Lane<T>(AdminCluster cluster)
+    private sealed class Lane<T>(MirrorCluster cluster)
     {
         private readonly SemaphoreSlim _turn = new(1);
         private ISchemaSource? _source;
@@ -265,7 +265,7 @@ internal sealed class SchemaFollower(AdminCluster cluster, string name, Guid id)
                     return last.Result;
                 }
 
-                var beganAt = cluster.Backend.Parts.Time.GetTimestamp();
+                var beganAt = cluster.Node.Time.GetTimestamp();
                 var result = await run(() => _source ??= SchemaSources.Open(mirror, cluster));
                 _last = (result, beganAt);
                 return result;

@@ -50,7 +50,7 @@ internal static class SchemaPlanner
             {
                 CopiesSchemas = true,
                 RegistryUrl = client.Url.AbsoluteUri,
-                SealedRegistry = call.Parts.SourceSeal.Seal(registry, call.Image.Secret),
+                SealedRegistry = call.Features.Mirrors.Seal.Seal(registry, call.Image.Secret),
             };
         }
         catch (FormatException error)
@@ -68,7 +68,7 @@ internal static class SchemaPlanner
         SchemaListing? listing = null;
         await SchemaFollower.TryAsync(failure, async () =>
         {
-            using var source = SchemaSources.Open(mirror, call.Cluster);
+            using var source = SchemaSources.Open(mirror, call.Cluster.Mirrors);
             listing = await source.ReadAsync(call.Image.Schemas, call.Aborted);
         });
         if (failure.Problems is [var problem, ..])

@@ -17,16 +17,16 @@ internal static class SchemaSources
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     /// <exception cref="RefusedException">The stored settings cannot be decrypted.</exception>
-    public static ISchemaSource Open(MirrorImage mirror, AdminCluster cluster)
+    public static ISchemaSource Open(MirrorImage mirror, MirrorCluster cluster)
     {
-        var (parts, services) = (cluster.Backend.Parts, cluster.Registry.Value);
+        var (parts, services) = (cluster.Node, cluster.Registry.Value);
         if (mirror.Settings.RegistryUrl is not null)
         {
-            var stored = parts.SourceSeal.OpenRegistry(mirror.Settings.SealedRegistry, parts.Metadata.Image.Secret);
+            var stored = cluster.Mirrors.Seal.OpenRegistry(mirror.Settings.SealedRegistry, parts.Metadata.Image.Secret);
             return new RestSchemas(ClientOf(stored), services, parts.Time);
         }
 
-        var source = MirrorSources.SettingsOf(mirror, parts);
+        var source = MirrorSources.SettingsOf(mirror, cluster);
         var settings = Broker.Mirroring.SourceSettings.ConnectionOf(source, mirror.Name);
         return new BrokerSchemas(
             new ClusterClient(

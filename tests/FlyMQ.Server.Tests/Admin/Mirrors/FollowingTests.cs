@@ -196,7 +196,7 @@ public sealed class FollowingTests
             409,
             "The source has deleted orders"
         );
-        await Until.TrueAsync(() => Task.FromResult(copy.Broker.Look().IsMirrorFailing), "the health check");
+        await Until.TrueAsync(() => Task.FromResult(copy.Broker.Look().FeatureProblems.Any(p => p.Reason == "mirror_failing")), "the health check");
         await source.CreateAsync("orders", 1);
         await source.ProduceAsync("orders", 0, "x", "y", "z");
         await both.UntilAsync(status => status.Topics[0].State == "stopped");
@@ -212,7 +212,7 @@ public sealed class FollowingTests
         await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Retry: ["orders"]));
         await both.CopiedAsync(3);
         Assert.Equal(["0=x", "1=y", "2=z"], copy.Read("orders", 0, 3));
-        await Until.TrueAsync(() => Task.FromResult(!copy.Broker.Look().IsMirrorFailing), "the health check");
+        await Until.TrueAsync(() => Task.FromResult(!copy.Broker.Look().FeatureProblems.Any(p => p.Reason == "mirror_failing")), "the health check");
     }
 
     [Fact]

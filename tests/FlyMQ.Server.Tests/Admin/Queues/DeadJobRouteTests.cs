@@ -168,7 +168,7 @@ public sealed class DeadJobRouteTests(SharedBroker shared)
                 {
                     Counters = new(),
                 };
-                risk = Assert.Single(await broker.QueueRisksAsync([own], broker.Sharing.Parts.Metadata.Image, default));
+                risk = Assert.Single(await broker.QueueRisksAsync([own], ((BrokerHost)shared.Broker).Features.Sharing.Parts.Metadata.Image, default));
                 return risk.HeadroomSeconds is not null;
             },
             "the time until retention"

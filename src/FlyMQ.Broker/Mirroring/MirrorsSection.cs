@@ -6,7 +6,7 @@ using FlyMQ.Metadata.Mirrors;
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The mirrored partitions that this node leads, and the controller's checks. A cluster without mirrors has no series.</summary>
-internal sealed class MirrorsSection(KafkaBroker broker) : IMetricsSection
+internal sealed class MirrorsSection(MirrorsFeature feature) : IMetricsSection
 {
     private static readonly MetricFamily LagRecords = new(
         "flymq_mirror_lag_records",
@@ -65,7 +65,7 @@ internal sealed class MirrorsSection(KafkaBroker broker) : IMetricsSection
 
         List<Led> led =
         [
-            .. from figures in broker.Mirroring?.Figures() ?? []
+            .. from figures in feature.Copying?.Figures() ?? []
             let topic = image.TopicOrNull(figures.Id.TopicId)
             where topic?.Mirror is { IsPromoting: false }
             select new Led(topic!, figures),
@@ -83,16 +83,16 @@ internal sealed class MirrorsSection(KafkaBroker broker) : IMetricsSection
         await ByTopicAsync(LagSeconds, all => Math.Max(0, all.Max(p => p.LagMs)) / 1000.0).ConfigureAwait(false);
 
         var ofMirror = led.ToLookup(p => p.Mirror);
-        ByMirror(Bytes, mirror => broker.Mirroring?.CopiedBytes(mirror.Id) ?? 0);
+        ByMirror(Bytes, mirror => feature.Copying?.CopiedBytes(mirror.Id) ?? 0);
         ByMirror(Stopped, mirror => ofMirror[mirror.Name].Count(p => p.IsStopped));
         ByMirror(Problems, mirror =>
             mirror.Settings.IsPaused
                 ? 0
                 : ofMirror[mirror.Name].Count(p => p is { IsStopped: false, Figures.Error: not null })
-                    + (broker.MirrorChecks.Of(mirror.Id)?.ProblemCount ?? 0)
+                    + (feature.Checks.Of(mirror.Id)?.ProblemCount ?? 0)
         );
         ByMirror(Paused, mirror => mirror.Settings.IsPaused ? 1 : 0);
-        ByMirror(Uncopied, mirror => broker.MirrorChecks.UncopiedOf(mirror.Id).Sum(topic => topic.Records));
+        ByMirror(Uncopied, mirror => feature.Checks.UncopiedOf(mirror.Id).Sum(topic => topic.Records));
 
         void ByMirror(MetricFamily family, Func<MirrorImage, long> value)
         {

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Partitions.Sharing;
@@ -5,7 +6,7 @@ using FlyMQ.Partitions.Sharing;
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The records of share groups in the partitions that this node leads.</summary>
-internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
+internal sealed class ShareGroupsSection(ShareServices sharing) : IMetricsSection
 {
     private static readonly MetricFamily Records =
             new(
@@ -75,7 +76,6 @@ internal sealed class ShareGroupsSection(KafkaBroker broker) : IMetricsSection
 
     public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
-        var sharing = broker.Sharing;
         var groups = sharing.Shares.All.ToLookup(share => sharing.LabelOf(share.Key.Group) ?? GroupLabels.Other);
         page.Begin(Records);
 

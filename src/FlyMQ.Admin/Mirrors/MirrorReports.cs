@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker;
 using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
@@ -17,7 +18,7 @@ internal sealed record MirrorNodeReport(IReadOnlyList<CopiedPartition> Partition
 /// <param name="Error">Why the last fetch has failed.</param>
 /// <param name="Start">The first offset here. Earlier releases tell neither this nor what follows.</param>
 /// <param name="IsCompared">See <see cref="Broker.Mirroring.MirrorFigures.IsCompared"/>.</param>
-/// <param name="Producers">Only for <see cref="ReportKind.MirroredTransactions"/>.</param>
+/// <param name="Producers">Only for a report that reads the logs.</param>
 /// <param name="IsFollowing">See <see cref="Broker.Mirroring.MirrorFigures.IsFollowing"/>.</param>
 internal sealed record CopiedPartition(
     string Topic,
@@ -52,27 +53,27 @@ internal static class MirrorReports
     /// <param name="topics">Null for all of the mirror's, and its check.</param>
     /// <param name="readsLogs">Also finds the producers' markers. A partition that cannot be read is left out.</param>
     public static MirrorNodeReport Of(
-        AdminBackend backend,
+        MirrorsFeature feature,
         string name,
         IReadOnlyList<string>? topics,
         bool readsLogs = false
     )
     {
-        var image = backend.Parts.Metadata.Image;
+        var image = feature.Core.Node.Metadata.Image;
         if (!image.Mirrors.TryGetValue(name, out var mirror))
         {
             return new MirrorNodeReport([]);
         }
 
         List<CopiedPartition> led = [];
-        var figures = (backend.Broker.Mirroring?.Figures() ?? []).DistinctBy(f => f.Id).ToDictionary(f => f.Id);
+        var figures = (feature.Copying?.Figures() ?? []).DistinctBy(f => f.Id).ToDictionary(f => f.Id);
         var own = mirror.TopicIds.Select(id => image.TopicsById[id]);
         foreach (var topic in topics is null ? own : own.IntersectBy(topics, topic => topic.Name))
         {
             for (var i = 0; i < topic.Partitions.Length; i++)
             {
                 if (
-                    backend.Broker.Partitions.Find(new(topic.Id, i)) is { View: { IsLeader: true } view } partition
+                    feature.Core.Partitions.Find(new(topic.Id, i)) is { View: { IsLeader: true } view } partition
                     && TryRead(readsLogs ? partition : null, topic.Mirror!.Savepoint, out var producers)
                 )
                 {
@@ -99,8 +100,8 @@ internal static class MirrorReports
             }
         }
 
-        HideUnproven(led, backend, image);
-        var checks = backend.Broker.MirrorChecks;
+        HideUnproven(led, feature, image);
+        var checks = feature.Checks;
         List<MirrorFinding> written =
         [
             .. checks.UncopiedOf(mirror.Id).Take(MostUncopied).Select(t => UncopiedIn(t.Topic, t.Records)),
@@ -110,7 +111,7 @@ internal static class MirrorReports
             return new MirrorNodeReport(led, topics is null && written.Count > 0 ? new(written, [], []) : null);
         }
 
-        long? ageMs = check.AnsweredAt is { } at ? (long)backend.Parts.Time.GetElapsedTime(at).TotalMilliseconds : null;
+        long? ageMs = check.AnsweredAt is { } at ? (long)feature.Core.Node.Time.GetElapsedTime(at).TotalMilliseconds : null;
         return new MirrorNodeReport(
             led,
             new CheckReport([.. check.Problems, .. written], check.Notes, check.Groups, ageMs)
@@ -118,9 +119,9 @@ internal static class MirrorReports
     }
 
     /// <summary>Offsets would follow records whose warning the controller has not got yet. This looks after the ends were read.</summary>
-    private static void HideUnproven(List<CopiedPartition> led, AdminBackend backend, ClusterImage image)
+    private static void HideUnproven(List<CopiedPartition> led, MirrorsFeature feature, ClusterImage image)
     {
-        foreach (var figures in backend.Broker.Mirroring?.Figures() ?? [])
+        foreach (var figures in feature.Copying?.Figures() ?? [])
         {
             if (
                 figures.UnprovenFrom is { } end
