@@ -3,27 +3,23 @@ using System.IO.Pipelines;
 using System.Net;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Mirroring;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol.Messages;
+using FlyMQ.Replication.Local;
 using Microsoft.AspNetCore.Connections;
 
 namespace FlyMQ.Broker;
 
 /// <summary>What the admin API uses of this node's broker.</summary>
-internal sealed class AdminBackend(KafkaBroker broker, BrokerCore core, ClientListeners listeners) : IAsyncDisposable
+public sealed class AdminBackend(KafkaBroker broker, BrokerCore core, ClientListeners listeners) : IAsyncDisposable
 {
     // Nobody reads before the connection has ended. The request bounds its answer.
     private static readonly PipeOptions NeverPauses = new(pauseWriterThreshold: 0, useSynchronizationContext: false);

@@ -1,19 +1,19 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Auditing;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
-using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
-using FlyMQ.Files;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker;
 
@@ -21,7 +21,7 @@ namespace FlyMQ.Broker;
 /// The services of a broker that its handlers and features share: partitions, coordinators, and the work behind produces
 /// and fetches. Building it starts nothing. <see cref="KafkaBroker"/> starts and ends it.
 /// </summary>
-internal sealed class BrokerCore
+public sealed class BrokerCore
 {
     private readonly LagEvents _lagEvents;
 

@@ -1,23 +1,25 @@
-using FlyMQ.Security.Audit;
-using FlyMQ.Broker.Cluster;
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
-using FlyMQ.Broker.Quotas;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Partitions;
+using FlyMQ.Replication.Cluster;
+using FlyMQ.Security.Audit;
 using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Sasl;
 
 namespace FlyMQ.Broker;
 
 /// <summary>The settings of a broker's listeners, handlers and coordinators.</summary>
-internal sealed record BrokerSettings
+public sealed record BrokerSettings
 {
     public string? Rack { get; init; }
 

@@ -1,20 +1,17 @@
-using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Cluster;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Positions;
-using FlyMQ.Broker.Replication;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Replication;
+using FlyMQ.Replication.Cluster;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker;
 
 /// <summary>Builds and connects the parts that only a node of a cluster has, and starts and ends them.</summary>
-internal sealed class ClusterServices : IAsyncDisposable
+public sealed class ClusterServices : IAsyncDisposable
 {
     private readonly LocalPartitions _local;
     private readonly NodeCondition _condition;

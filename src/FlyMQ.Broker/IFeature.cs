@@ -1,5 +1,5 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Observability.Metrics;
 
 namespace FlyMQ.Broker;
 
@@ -7,7 +7,7 @@ namespace FlyMQ.Broker;
 /// How a feature plugs into a broker. It is built on the broker's <see cref="BrokerCore"/>, and starts no task while it is
 /// unused. The broker disposes it after the partitions have closed, in the reverse order of the features.
 /// </summary>
-internal interface IFeature : IAsyncDisposable
+public interface IFeature : IAsyncDisposable
 {
     /// <summary>Its part of the metrics page.</summary>
     IMetricsSection Metrics { get; }
@@ -30,7 +30,7 @@ internal interface IFeature : IAsyncDisposable
 
 /// <summary>Something that an operator should look at. The node stays ready.</summary>
 /// <param name="Reason">A code for programs, which does not change between versions.</param>
-internal sealed record FeatureProblem(string Reason, string Message)
+public sealed record FeatureProblem(string Reason, string Message)
 {
     /// <summary>The check of groups shows it, and not that of logs.</summary>
     public bool IsOfGroups { get; init; }

@@ -1,41 +1,30 @@
 using System.Net;
 using System.Security.Cryptography;
-using FlyMQ.Observability.Metrics;
-using FlyMQ.Broker.Administration;
-using FlyMQ.Broker.Apis.Cluster;
 using FlyMQ.Broker.Apis.Configs;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Apis.Groups;
-using FlyMQ.Broker.Apis.Security;
-using FlyMQ.Broker.Apis.ShareGroups;
 using FlyMQ.Broker.Apis.Telemetry;
 using FlyMQ.Broker.Apis.Topics;
 using FlyMQ.Broker.Apis.Transactions;
-using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Cluster;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
-using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Mirroring;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Probing;
 using FlyMQ.Broker.Producing;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
-using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
@@ -43,6 +32,8 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Records;
+using FlyMQ.Replication.Cluster;
+using FlyMQ.Replication.Local;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
@@ -54,7 +45,7 @@ namespace FlyMQ.Broker;
 /// Everything between the clients' sockets and the partitions: connects the core and the features to the listeners,
 /// registers the broker, and takes it all down in order.
 /// </summary>
-internal sealed class KafkaBroker : IAsyncDisposable
+public sealed class KafkaBroker : IAsyncDisposable
 {
     /// <summary>How long requests that were appended may take to be acknowledged before their partitions close.</summary>
     private static readonly TimeSpan AppendsInFlight = TimeSpan.FromMilliseconds(500);
@@ -128,7 +119,7 @@ internal sealed class KafkaBroker : IAsyncDisposable
     /// <inheritdoc cref="IFeature.Problems"/>
     public IEnumerable<FeatureProblem> FeatureProblems => _features.SelectMany(feature => feature.Problems);
 
-    internal TransactionMemory TransactionMemory => _core.Transactions.Coordinator.Memory;
+    public TransactionMemory TransactionMemory => _core.Transactions.Coordinator.Memory;
 
     /// <inheritdoc cref="GroupCoordinator.NearlyFullMemory"/>
     public string? NearlyFullGroupMemory => _core.Groups.NearlyFullMemory;
@@ -137,7 +128,7 @@ internal sealed class KafkaBroker : IAsyncDisposable
     public CanaryFacts? Canary => _canary?.Facts;
 
     /// <inheritdoc cref="ClusterServices.IsCutOff"/>
-    internal bool IsCutOff => _core.Cluster?.IsCutOff == true;
+    public bool IsCutOff => _core.Cluster?.IsCutOff == true;
 
     /// <summary>Clients' own metrics.</summary>
     public ClientTelemetry Telemetry => _core.Telemetry;
@@ -168,7 +159,7 @@ internal sealed class KafkaBroker : IAsyncDisposable
     }
 
     /// <inheritdoc cref="ClientListeners.AbortAll"/>
-    internal void AbortConnections() => _listeners.AbortAll();
+    public void AbortConnections() => _listeners.AbortAll();
 
     /// <summary>Connections of clients since the start.</summary>
     public long TotalConnections => _listeners.TotalConnections;
@@ -199,7 +190,7 @@ internal sealed class KafkaBroker : IAsyncDisposable
     public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_core.Access, _authenticator, listener, remote);
 
     /// <summary>Gives the admin API its way into the broker. The caller disposes it before the broker.</summary>
-    internal AdminBackend NewAdminBackend() => new(this, _core, _listeners);
+    public AdminBackend NewAdminBackend() => new(this, _core, _listeners);
 
     /// <summary>Adds TLS to the listener of the admin API. Only once the broker is started, and with <see cref="TlsOptions.ForAdmin"/>.</summary>
     public void UseAdminTls(ListenOptions listen) => _listeners.UseTlsForHttp(listen);
@@ -208,10 +199,10 @@ internal sealed class KafkaBroker : IAsyncDisposable
     public DateTimeOffset? CertificateExpiry => _listeners.CertificateExpiry;
 
     /// <summary>The reason why that certificate is not valid now; null if it is, or there is none.</summary>
-    internal string? CertificateInvalidity => _listeners.CertificateInvalidity;
+    public string? CertificateInvalidity => _listeners.CertificateInvalidity;
 
     /// <inheritdoc cref="ClientListeners.MissingCertificateName"/>
-    internal string? MissingCertificateName => _listeners.MissingCertificateName;
+    public string? MissingCertificateName => _listeners.MissingCertificateName;
 
     /// <summary>The request metrics of each API.</summary>
     public IEnumerable<ApiMetrics> Requests => _apis.Metrics;
@@ -229,11 +220,11 @@ internal sealed class KafkaBroker : IAsyncDisposable
     public GroupCounters OtherGroups => _core.Groups.Metrics.Measured.Other;
 
     /// <summary>The groups of all nodes by their ids, as far as this node knows them; null on a single node.</summary>
-    internal async ValueTask<IReadOnlyList<GroupFigures>?> KnownGroupsAsync(CancellationToken cancellation) =>
+    public async ValueTask<IReadOnlyList<GroupFigures>?> KnownGroupsAsync(CancellationToken cancellation) =>
         _core.Cluster is not { } cluster ? null : await cluster.Positions.GroupsAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>The same as <see cref="OtherGroups"/>, for <see cref="KnownGroupsAsync"/>.</summary>
-    internal GroupCounters OtherKnownGroups => _core.Readers.Measured.Other;
+    public GroupCounters OtherKnownGroups => _core.Readers.Measured.Other;
 
     /// <summary>How far groups are behind. Cancellation abandons the wait for files.</summary>
     /// <param name="groups">The result of <see cref="GroupsAsync"/>.</param>
@@ -243,7 +234,7 @@ internal sealed class KafkaBroker : IAsyncDisposable
         _core.Lags.TakeAsync(groups, image, cancellation);
 
     /// <inheritdoc cref="QueueRisks.TakeAsync"/>
-    internal ValueTask<List<QueueRisk>> QueueRisksAsync(IReadOnlyList<GroupFigures> groups, ClusterImage image, CancellationToken cancellation) =>
+    public ValueTask<List<QueueRisk>> QueueRisksAsync(IReadOnlyList<GroupFigures> groups, ClusterImage image, CancellationToken cancellation) =>
         _core.Risks.TakeAsync(groups, OtherKnownGroups, image, cancellation);
 
     /// <summary>How often a group has committed offsets, by topic id; <see cref="Guid.Empty"/> stands for all topics that are counted together.</summary>

@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
 using FlyMQ.Storage;
@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker;
 
 /// <summary>What a node has before its broker, and what all its parts work with.</summary>
-internal sealed record NodeContext
+public sealed record NodeContext
 {
     public required int NodeId { get; init; }
 

@@ -3,7 +3,7 @@ using FlyMQ.Metadata;
 namespace FlyMQ.Broker;
 
 /// <summary>What this process knows of its data folder, and tells the cluster when it registers.</summary>
-internal sealed record NodeStart
+public sealed record NodeStart
 {
     /// <summary>Names the data folder. It is durable, and new when the folder was wiped.</summary>
     public Guid DirectoryId { get; init; }

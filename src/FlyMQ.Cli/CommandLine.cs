@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Audit;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
@@ -21,7 +22,7 @@ internal static class CommandLine
     public static async Task<int> RunAsync(string[] arguments, Terminal terminal, CancellationToken cancellation)
     {
         var parsed = Root.Parse(
-            Files.WrittenArguments.WithEmptyValues(arguments),
+            WrittenArguments.WithEmptyValues(arguments),
             new ParserConfiguration { ResponseFileTokenReplacer = null }
         );
         if (parsed is { Action: ParseErrorAction, CommandResult.Command: ApiCommand command })

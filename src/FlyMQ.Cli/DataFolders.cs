@@ -1,7 +1,8 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Connections;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli;

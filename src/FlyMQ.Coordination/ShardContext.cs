@@ -11,10 +11,10 @@ public readonly record struct ShardContext(long NowMs, long UnixMs, ITopicLookup
     public long Timestamp { get; init; }
 
     /// <summary>How far <see cref="UnixMs"/> may be ahead, because the clock has just jumped.</summary>
-    internal long DoubtMs { get; init; }
+    public long DoubtMs { get; init; }
 
     /// <summary>The part of <see cref="DoubtMs"/> that is the pause before this process.</summary>
-    internal long StartDoubtMs { get; init; }
+    public long StartDoubtMs { get; init; }
 
     /// <summary>The time of day that has come for sure. Stored times expire by it.</summary>
     internal long EarliestUnixMs => UnixMs - DoubtMs;
@@ -36,8 +36,8 @@ public interface ITopicLookup
     long Version => 0;
 
     /// <summary>The leader of each partition of a topic; −1 where there is none. Only share groups ask for it.</summary>
-    internal int[] LeadersOf(string topic) => new int[PartitionsOf(topic)];
+    public int[] LeadersOf(string topic) => new int[PartitionsOf(topic)];
 
     /// <summary>Whether a mirror writes the topic, or its promotion has yet to end.</summary>
-    internal bool IsMirrored(string topic) => false;
+    public bool IsMirrored(string topic) => false;
 }

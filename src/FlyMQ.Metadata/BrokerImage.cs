@@ -28,7 +28,7 @@ public sealed record BrokerImage(
     public Guid FormerDirectoryId { get; init; }
 
     /// <summary>Its disk is far slower than the others'. It leads, and is in sync, only where it is needed.</summary>
-    internal bool IsDemoted { get; init; }
+    public bool IsDemoted { get; init; }
 
     /// <summary>The last <see cref="FolderGeneration"/> that this process has told of; 0 if only its incarnation has one.</summary>
     internal int Generation { get; init; }

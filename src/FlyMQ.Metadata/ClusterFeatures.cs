@@ -9,10 +9,10 @@ namespace FlyMQ.Metadata;
 public static class ClusterFeatures
 {
     /// <summary>Level 1 has consumer groups (KIP-848). It is not stored, because it follows from <c>metadata.version</c>.</summary>
-    internal const string Groups = "group.version";
+    public const string Groups = "group.version";
 
     /// <summary>Level 2 has share groups with dead letters (KIP-932, KIP-1191). It is not stored either.</summary>
-    internal const string Shares = "share.version";
+    public const string Shares = "share.version";
 
     /// <summary>Each transaction has its own producer epoch, and a produce adds its partitions (KIP-890).</summary>
     private const short EpochPerTransaction = 2;
@@ -22,11 +22,11 @@ public static class ClusterFeatures
         ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal).Add(MetadataVersions.Feature, MetadataVersions.Latest).Add("transaction.version", EpochPerTransaction);
 
     /// <summary>The highest level of each feature.</summary>
-    internal static ImmutableSortedDictionary<string, short> Highest => Levels.Add(Groups, 1).Add(Shares, 2);
+    public static ImmutableSortedDictionary<string, short> Highest => Levels.Add(Groups, 1).Add(Shares, 2);
 
     /// <summary>The levels that a cluster has.</summary>
-    internal static ImmutableSortedDictionary<string, short> Of(ClusterImage image) =>
+    public static ImmutableSortedDictionary<string, short> Of(ClusterImage image) =>
         MetadataVersions.Of(image) >= MetadataVersions.ConsumerGroups ? image.Features.SetItem(Groups, 1).SetItem(Shares, 2) : image.Features;
 
-    internal static short LowestOf(string feature) => feature switch { MetadataVersions.Feature => MetadataVersions.Oldest, Groups or Shares => 0, _ => Levels[feature] };
+    public static short LowestOf(string feature) => feature switch { MetadataVersions.Feature => MetadataVersions.Oldest, Groups or Shares => 0, _ => Levels[feature] };
 }

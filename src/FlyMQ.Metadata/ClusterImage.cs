@@ -22,7 +22,7 @@ public sealed record ClusterImage
     }
 
     /// <summary>Rises with each command that is applied; the state machine takes its broker epochs from it.</summary>
-    public long Version { get; internal init; }
+    public long Version { get; init; }
 
     /// <summary>Made once, <see cref="Guid.Empty"/> before; shown as <see cref="ClusterIdText"/>.</summary>
     public Guid ClusterId { get; internal init; }
@@ -31,23 +31,23 @@ public sealed record ClusterImage
 
     public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } = ImmutableSortedDictionary<int, BrokerImage>.Empty;
 
-    public ImmutableDictionary<string, TopicImage> Topics { get; internal init; } =
+    public ImmutableDictionary<string, TopicImage> Topics { get; init; } =
         ImmutableDictionary.Create<string, TopicImage>(StringComparer.Ordinal);
 
-    public ImmutableDictionary<Guid, TopicImage> TopicsById { get; internal init; } = ImmutableDictionary<Guid, TopicImage>.Empty;
+    public ImmutableDictionary<Guid, TopicImage> TopicsById { get; init; } = ImmutableDictionary<Guid, TopicImage>.Empty;
 
     /// <summary>Overrides of brokers, groups and client-metrics resources; a topic's are in <see cref="TopicImage.Configs"/>.</summary>
     public ImmutableSortedDictionary<ConfigResource, ImmutableSortedDictionary<string, string>> Configs { get; internal init; } =
         ImmutableSortedDictionary<ConfigResource, ImmutableSortedDictionary<string, string>>.Empty;
 
     /// <summary>The users that can authenticate with a password, by name.</summary>
-    public ImmutableSortedDictionary<string, UserImage> Users { get; internal init; } = ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, UserImage> Users { get; init; } = ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
 
     /// <summary>Random bytes that no client is told. Users that do not exist get their salts from it, so that they look alike on every node and after every restart.</summary>
-    public ImmutableArray<byte> Secret { get; internal init; } = [];
+    public ImmutableArray<byte> Secret { get; init; } = [];
 
     /// <summary>The first producer id that no block holds yet.</summary>
-    public long NextProducerId { get; internal init; }
+    public long NextProducerId { get; init; }
 
     /// <summary>Finalized feature levels (KIP-584), such as <c>metadata.version</c>.</summary>
     public ImmutableSortedDictionary<string, short> Features { get; internal init; } =
@@ -79,23 +79,23 @@ public sealed record ClusterImage
     public ImmutableSortedDictionary<int, AuditHead> AuditHeads { get; internal init; } = ImmutableSortedDictionary<int, AuditHead>.Empty;
 
     /// <summary>The schema registry.</summary>
-    internal SchemaImage Schemas { get; init; } = SchemaImage.Empty;
+    public SchemaImage Schemas { get; init; } = SchemaImage.Empty;
 
     /// <summary>Null until a topic is tiered for the first time.</summary>
-    internal TierImage? Tiers { get; init; }
+    public TierImage? Tiers { get; init; }
 
     /// <summary>The mirrors, by name.</summary>
-    internal ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; init; } = ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; init; } = ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);
 
     /// <summary>The access rules that deleted mirrors have left, each with the id of its source. The next mirror of that source revokes them.</summary>
-    internal ImmutableSortedDictionary<AclRule, string> LeftAcls { get; init; } = ImmutableSortedDictionary<AclRule, string>.Empty;
+    public ImmutableSortedDictionary<AclRule, string> LeftAcls { get; init; } = ImmutableSortedDictionary<AclRule, string>.Empty;
 
     /// <summary>What promotions have taken over from their sources, the newest last.</summary>
-    internal ImmutableList<Handover> Handovers { get; init; } = [];
+    public ImmutableList<Handover> Handovers { get; init; } = [];
 
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 
-    public RecentCommands Recent { get; internal init; } = RecentCommands.None;
+    public RecentCommands Recent { get; init; } = RecentCommands.None;
 
     public TopicImage? TopicOrNull(string name) => Topics.GetValueOrDefault(name);
 
@@ -104,10 +104,10 @@ public sealed record ClusterImage
     public PartitionImage? PartitionOrNull(TopicIdPartition partition) => TopicOrNull(partition.TopicId)?.PartitionOrNull(partition.Partition);
 
     /// <summary>The topics whose pointers count.</summary>
-    internal IEnumerable<TopicImage> TopicsWithTrash => TopicsById.Values.Concat(Tiers?.Trash.Topics.Select(entry => entry.Topic) ?? []);
+    public IEnumerable<TopicImage> TopicsWithTrash => TopicsById.Values.Concat(Tiers?.Trash.Topics.Select(entry => entry.Topic) ?? []);
 
     /// <summary>The pointer of a partition whose topic exists, or is in the trash.</summary>
-    internal TierPointer? PointerOrNull(TopicIdPartition partition) =>
+    public TierPointer? PointerOrNull(TopicIdPartition partition) =>
         (TopicOrNull(partition.TopicId) ?? Tiers?.Trash.Find(partition.TopicId)?.Topic)?.PointerOrNull(partition.Partition);
 
     public BrokerImage? BrokerOrNull(int id) => Brokers.GetValueOrDefault(id);
@@ -126,7 +126,7 @@ public sealed record ClusterImage
     /// <summary>The existing topic whose name collides with <paramref name="name"/> by <c>.</c> and <c>_</c>, if there is one.</summary>
     public string? CollidingTopic(string name) => TopicByFoldedName.GetValueOrDefault(Fold(name));
 
-    internal static readonly ImmutableSortedDictionary<string, string> NoConfigs =
+    public static readonly ImmutableSortedDictionary<string, string> NoConfigs =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     private static readonly ImmutableSortedDictionary<string, double> NoQuotas = ImmutableSortedDictionary.Create<string, double>(StringComparer.Ordinal);

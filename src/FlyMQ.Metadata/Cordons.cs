@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata;
 /// A cordoned node gets no new replicas, and keeps those that it has. The mark is Kafka's configuration of a broker
 /// (KIP-1066), so it outlasts restarts. Proposers heed it, and the state machine does not.
 /// </summary>
-internal static class Cordons
+public static class Cordons
 {
     public const string Key = "cordoned.log.dirs";
 

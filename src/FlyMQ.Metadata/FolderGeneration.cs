@@ -14,7 +14,7 @@ namespace FlyMQ.Metadata;
 /// that does not count, such as one of an earlier release, draws one of version 4.
 /// </remarks>
 /// <param name="Count">0 in a folder that has never counted.</param>
-internal readonly record struct FolderGeneration(Guid DirectoryId, int Count)
+public readonly record struct FolderGeneration(Guid DirectoryId, int Count)
 {
     private const int CountingVersion = 8;
 

@@ -9,7 +9,7 @@ using FlyMQ.Metadata.Tiers;
 namespace FlyMQ.Metadata;
 
 /// <summary>One command at work on an image: the image so far, and what the command touched. Lives for one <see cref="MetadataStateMachine.Apply"/>.</summary>
-internal sealed class ImageEdit(ClusterImage image)
+public sealed class ImageEdit(ClusterImage image)
 {
     private readonly HashSet<Guid> _topics = [];
     private readonly HashSet<int> _brokers = [];

@@ -20,7 +20,7 @@ public static class MetadataSpans
 
     public static readonly ActivitySource Source = new(SourceName);
 
-    internal static Activity? Start(MetadataCommand command)
+    public static Activity? Start(MetadataCommand command)
     {
         if (!Source.HasListeners())
         {
@@ -34,7 +34,7 @@ public static class MetadataSpans
     }
 
     /// <summary>The span of a command that another node has proposed: from its arrival here until it is flushed or committed. Null unless its proposer traces it.</summary>
-    internal static Activity? StartReplica(ReadOnlySpan<byte> command)
+    public static Activity? StartReplica(ReadOnlySpan<byte> command)
     {
         if (command.IsEmpty || !Source.HasListeners())
         {
@@ -53,7 +53,7 @@ public static class MetadataSpans
         return span?.SetTag(Command, type.ToString());
     }
 
-    internal static void Answered(this Activity span, CommandResult result)
+    public static void Answered(this Activity span, CommandResult result)
     {
         if (!result.IsOk)
         {

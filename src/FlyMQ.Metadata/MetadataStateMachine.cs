@@ -15,7 +15,7 @@ public static class MetadataStateMachine
         return (change.After, result);
     }
 
-    internal static (ClusterChange Change, CommandResult Result) Step(ClusterImage image, MetadataCommand command)
+    public static (ClusterChange Change, CommandResult Result) Step(ClusterImage image, MetadataCommand command)
     {
         if (image.Recent.Find(command.Id) is { } earlier)
         {

@@ -15,37 +15,37 @@ public static class MetadataVersions
     public const short ChangingNodes = 34;
 
     /// <summary>Elections that compare logs, folders that are recognised as old, brokers that step aside, multiplexed calls, and schemas.</summary>
-    internal const short ComparedLogs = 35;
+    public const short ComparedLogs = 35;
 
     /// <summary>The records of consumer groups (KIP-848) in <c>__consumer_offsets</c>.</summary>
-    internal const short ConsumerGroups = ComparedLogs;
+    public const short ConsumerGroups = ComparedLogs;
 
     /// <summary>The records of share groups (KIP-932), and the calls between their leaders and coordinators.</summary>
-    internal const short ShareGroups = ComparedLogs;
+    public const short ShareGroups = ComparedLogs;
 
     /// <summary>The pointers and commands of tiered storage.</summary>
-    internal const short Tiering = ComparedLogs;
+    public const short Tiering = ComparedLogs;
 
     /// <summary>The commands of mirrors.</summary>
     internal const short Mirrors = ComparedLogs;
 
     /// <summary>The cold pages of share groups, which hold their dead and delayed jobs, and the keys that came with them.</summary>
-    internal const short DeadJobs = 36;
+    public const short DeadJobs = 36;
 
     /// <summary>The schemas that follow a mirror's source, and the ids that a cluster keeps for itself.</summary>
-    internal const short MirroredSchemas = DeadJobs;
+    public const short MirroredSchemas = DeadJobs;
 
     /// <summary>The bucket as a backup: its history, its savepoints, and the commands that serve them.</summary>
-    internal const short Backups = DeadJobs;
+    public const short Backups = DeadJobs;
 
     /// <summary>The savepoints of mirrored topics, the markers that withdraw transactions, and the ends of promoted topics.</summary>
-    internal const short MirrorSavepoints = DeadJobs;
+    public const short MirrorSavepoints = DeadJobs;
 
     /// <summary>Mirrors copy share groups and the keys of all groups, and topics keep the ids that dead letters name.</summary>
-    internal const short MirroredShares = DeadJobs;
+    public const short MirroredShares = DeadJobs;
 
     /// <summary>The users that follow a mirror's source, and what a mirror remembers of its rules and quotas.</summary>
-    internal const short MirroredAccess = DeadJobs;
+    public const short MirroredAccess = DeadJobs;
 
     public const short Oldest = FixedNodes;
     public const short Latest = DeadJobs;

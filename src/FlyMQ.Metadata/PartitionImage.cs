@@ -38,10 +38,10 @@ public sealed record PartitionImage(
     public ImmutableArray<int> FormerOrder { get; init; } = [];
 
     /// <summary>The members of <see cref="Eligible"/> that lead only after their logs were compared.</summary>
-    internal ImmutableArray<UnverifiedReplica> Unverified { get; init; } = [];
+    public ImmutableArray<UnverifiedReplica> Unverified { get; init; } = [];
 
     /// <summary>The last leader epoch that began with an unclean election or a recovery; 0 if none has.</summary>
-    internal LeaderEpoch UncleanEpoch { get; init; }
+    public LeaderEpoch UncleanEpoch { get; init; }
 
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
 
@@ -67,5 +67,5 @@ public sealed record PartitionImage(
     /// <summary>Whether a replica may lead without a comparison of logs.</summary>
     internal bool IsComplete(int broker) => Isr.Contains(broker) || (Eligible.Contains(broker) && UnverifiedOrNull(broker) is null);
 
-    internal UnverifiedReplica? UnverifiedOrNull(int broker) => Unverified.IsEmpty ? null : Unverified.FirstOrDefault(replica => replica.Id == broker);
+    public UnverifiedReplica? UnverifiedOrNull(int broker) => Unverified.IsEmpty ? null : Unverified.FirstOrDefault(replica => replica.Id == broker);
 }

@@ -14,28 +14,28 @@ public sealed record TopicImage(
     ImmutableSortedDictionary<string, string> Configs)
 {
     /// <summary>Each failover adds one.</summary>
-    internal const int MaxOriginIds = 16;
+    public const int MaxOriginIds = 16;
 
     /// <summary>One for each partition if the topic is tiered, else none.</summary>
-    internal ImmutableArray<TierPointer> Pointers { get; init; } = [];
+    public ImmutableArray<TierPointer> Pointers { get; init; } = [];
 
     /// <summary>Null unless a mirror writes the topic.</summary>
-    internal MirroredTopic? Mirror { get; init; }
+    public MirroredTopic? Mirror { get; init; }
 
     /// <summary>The ids of the topics of other clusters that it is a copy of, oldest first. A promotion adds the source's.</summary>
     internal ImmutableArray<Guid> FormerIds { get; init; } = [];
 
     /// <summary>The last <see cref="MaxOriginIds"/> of <see cref="FormerIds"/> and the id at its mirror's source.</summary>
-    internal ImmutableArray<Guid> OriginIds =>
+    public ImmutableArray<Guid> OriginIds =>
         Mirror is { SourceTopicId: var id } && id != Guid.Empty ? [.. FormerIds.Append(id).TakeLast(MaxOriginIds)] : FormerIds;
 
     /// <summary>Some of its partitions still read objects of the topic that they were restored from.</summary>
-    internal bool IsRestoring => Pointers.Any(static pointer => !pointer.Sources.IsEmpty);
+    public bool IsRestoring => Pointers.Any(static pointer => !pointer.Sources.IsEmpty);
 
     /// <summary>The records that would go without its <see cref="RetentionHold"/>; null if no partition has one.</summary>
-    internal long? HeldRecords => Pointers.Any(static p => p.Hold is not null) ? Pointers.Sum(static p => p.Hold?.Records) : null;
+    public long? HeldRecords => Pointers.Any(static p => p.Hold is not null) ? Pointers.Sum(static p => p.Hold?.Records) : null;
 
-    internal TierPointer? PointerOrNull(int partition) =>
+    public TierPointer? PointerOrNull(int partition) =>
         (uint)partition < (uint)Pointers.Length ? Pointers[partition] : null;
 
     public PartitionImage? PartitionOrNull(int partition) =>

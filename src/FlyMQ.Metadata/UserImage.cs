@@ -10,7 +10,7 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     public long CreatedAt { get; init; }
 
     /// <summary>The id of the cluster whose user a mirror has copied. Null for one that was made or changed here.</summary>
-    internal string? CopiedFrom { get; init; }
+    public string? CopiedFrom { get; init; }
 
     public ScramCredential? CredentialOrNull(ScramMechanism mechanism)
     {

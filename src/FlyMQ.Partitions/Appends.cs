@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Partitions;
 
@@ -37,10 +38,10 @@ public readonly record struct AppendOptions(
     public TransactionGuard? Transaction { get; init; }
 
     /// <summary>Null unless the topic has its records checked against the schema registry.</summary>
-    internal Leader.ISchemaCheck? Schemas { get; init; }
+    public Leader.ISchemaCheck? Schemas { get; init; }
 
     /// <summary>Whether <see cref="Leader.DelayRules"/> apply. They do not to the broker's own copies, which nobody could correct.</summary>
-    internal bool ChecksDelays { get; init; }
+    public bool ChecksDelays { get; init; }
 
     /// <summary>Whether the disk was full when the request last looked. Null lets the log look for itself.</summary>
     public bool? DiskWasFull { get; init; }
@@ -79,7 +80,7 @@ public readonly record struct AppendOutcome(
     ErrorCode Error, string? Message, Offset BaseOffset, Offset Required, long LogAppendTimeMs, Offset LogStartOffset, IReadOnlyList<RecordError>? RecordErrors)
 {
     /// <summary>The log has the batch. Clients take DUPLICATE_SEQUENCE_NUMBER for a success, so that answer too has to wait for <see cref="Required"/>.</summary>
-    internal bool IsStored => Error is ErrorCode.None or ErrorCode.DuplicateSequenceNumber;
+    public bool IsStored => Error is ErrorCode.None or ErrorCode.DuplicateSequenceNumber;
 
     /// <summary>The leader epoch of an append that has succeeded. A wait for <see cref="Required"/> has to name it.</summary>
     public LeaderEpoch LeaderEpoch { get; init; }

@@ -5,7 +5,7 @@ using FlyMQ.Storage;
 namespace FlyMQ.Partitions;
 
 /// <summary>Translates the storage's faults into Kafka's error codes.</summary>
-internal static class Faults
+public static class Faults
 {
     extension(LogFault fault)
     {

@@ -46,7 +46,7 @@ public sealed partial class Partition
     internal ConfirmedLog? Confirmed => _confirmed;
 
     /// <summary>Whether a follower may cut records that it knows to be committed.</summary>
-    internal bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
+    public bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
 
     /// <inheritdoc cref="ReplicaAssignment.KeepsTransactions"/>
     internal bool KeepsTransactions => _assignment is { KeepsTransactions: true };
@@ -55,7 +55,7 @@ public sealed partial class Partition
     internal ReplicaAssignment? Assignment => _assignment;
 
     /// <summary>The work of the cleaner, in the bucket or on this log; null unless the topic is compacted.</summary>
-    internal CleaningFigures? Cleaning =>
+    public CleaningFigures? Cleaning =>
         Log.Cleaning is { } local && _remote?.Cleaning is { } tiered
             ? tiered with
             {
@@ -64,10 +64,10 @@ public sealed partial class Partition
             : Log.Cleaning;
 
     /// <summary>Null unless this node leads.</summary>
-    internal LeaderRole? Leader => _leader;
+    public LeaderRole? Leader => _leader;
 
     /// <summary>Null unless this node follows.</summary>
-    internal FollowerRole? Follower => _follower;
+    public FollowerRole? Follower => _follower;
 
     // A follower with a wrong clock would delete its copy, stay in sync, and give its start offset to all when it leads.
     bool ILogListener.AppliesRetention =>
@@ -151,7 +151,7 @@ public sealed partial class Partition
 
     /// <summary>From now on acks=1 waits for the followers too.</summary>
     /// <returns>Completes when they have all that was acknowledged before, or cannot get it in that time.</returns>
-    internal Task BeginLeaving(int timeoutMs)
+    public Task BeginLeaving(int timeoutMs)
     {
         lock (_gate)
         {
@@ -163,7 +163,7 @@ public sealed partial class Partition
     }
 
     /// <summary>Lets the other replicas hear of the progress.</summary>
-    internal void Confirm(ConfirmedLog log)
+    public void Confirm(ConfirmedLog log)
     {
         _confirmed = log;
         RequestUpkeep();

@@ -58,13 +58,13 @@ public sealed partial class Partition
     }
 
     /// <summary>Below it no transaction is open, and no promotion withdraws one. Uploads and compaction end there.</summary>
-    internal Offset DecidedBelow(ReadView view) =>
+    public Offset DecidedBelow(ReadView view) =>
         _mirror?.UnsavedFrom is { } unsaved && _producers.States is not { Transactions: null }
             ? Offset.Min(view.LastStableOffset, unsaved)
             : view.LastStableOffset;
 
     /// <summary>Whether its producers' state knows of transactions, open or ended.</summary>
-    internal bool HasTransactions
+    public bool HasTransactions
     {
         get
         {
@@ -106,7 +106,7 @@ public sealed partial class Partition
         SkippedBetween(from, upTo, static (spans, from, upTo) => spans.CountBetween(from, upTo));
 
     /// <summary>Like <see cref="SkippedBetween(Offset, Offset)"/>, but it counts only what is sure.</summary>
-    internal (long Count, bool IsExact) LeastSkippedBetween(Offset from, Offset upTo)
+    public (long Count, bool IsExact) LeastSkippedBetween(Offset from, Offset upTo)
     {
         var (least, most) = BoundsByTransactions(from, upTo);
         var isCleaned = from < Log.GapsBelow || from < _view.Tier?.Bounds.CleanedBelow;
@@ -188,7 +188,7 @@ public sealed partial class Partition
         }
     }
 
-    internal long SkippedByTransactions(Offset from, Offset upTo) =>
+    public long SkippedByTransactions(Offset from, Offset upTo) =>
         SkippedByTransactions(from, upTo, static (spans, from, upTo) => spans.CountBetween(from, upTo));
 
     private long SkippedByTransactions(Offset from, Offset upTo, Func<OffsetSpans, Offset, Offset, long> count)
@@ -222,7 +222,7 @@ public sealed partial class Partition
     }
 
     /// <summary>The last offset before one that is not known to be a marker or an aborted record; -1 if none is.</summary>
-    internal long LastNotSkipped(Offset upTo)
+    public long LastNotSkipped(Offset upTo)
     {
         long last;
         lock (_gate)

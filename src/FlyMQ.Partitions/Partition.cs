@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
-using FlyMQ.Files;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Mirroring;
@@ -147,7 +147,7 @@ public sealed partial class Partition : ILogListener
     public ReadView View => _view;
 
     /// <summary>Null unless the partition is tiered. Set before each change of role, and again when its bounds have changed.</summary>
-    internal IRemoteLog? Remote
+    public IRemoteLog? Remote
     {
         get => _remote;
         set
@@ -158,14 +158,14 @@ public sealed partial class Partition : ILogListener
     }
 
     /// <summary>The end of a mirror's source, as this node has last heard it; −1 before.</summary>
-    internal long SourceEnd
+    public long SourceEnd
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     } = -1;
 
     /// <summary>Null unless a mirror writes the partition. Set before each change of role. No copied batch follows a mark that ends the copying.</summary>
-    internal MirrorMark? Mirror
+    public MirrorMark? Mirror
     {
         get => _mirror;
         set
@@ -183,10 +183,10 @@ public sealed partial class Partition : ILogListener
     LocalRetention? ILogListener.LocalRetention => _remote?.LocalRetention;
 
     /// <summary>Odd while the log is being cut. A reader above the high watermark compares it before and after.</summary>
-    internal int Cuts => Volatile.Read(ref _cuts);
+    public int Cuts => Volatile.Read(ref _cuts);
 
     /// <summary>What is known of producers could not be read for want of a file handle.</summary>
-    internal bool CannotLead => _saidCannotLead && !IsBusy && _producers.States is null;
+    public bool CannotLead => _saidCannotLead && !IsBusy && _producers.States is null;
 
     // The roles use the members from here on. All but the first three need the lock.
     internal Lock Gate => _gate;
@@ -430,7 +430,7 @@ public sealed partial class Partition : ILogListener
     }
 
     /// <summary>Has a leader's own log, and so its followers', start at an offset.</summary>
-    internal async ValueTask<ErrorCode> AdvanceLocalStartAsync(Offset start, AppendOrigin origin)
+    public async ValueTask<ErrorCode> AdvanceLocalStartAsync(Offset start, AppendOrigin origin)
     {
         try
         {
@@ -459,7 +459,7 @@ public sealed partial class Partition : ILogListener
     }
 
     /// <summary>A download has ended, so waiting readers have to look again.</summary>
-    internal void OnRemoteLoaded()
+    public void OnRemoteLoaded()
     {
         lock (_gate)
         {
@@ -634,7 +634,7 @@ public sealed partial class Partition : ILogListener
 
     /// <summary>Reads back what the log knows of producers, unless that is in memory. Nothing is appended without it.</summary>
     /// <returns>False when it has to be tried again.</returns>
-    internal bool TryLoadProducers()
+    public bool TryLoadProducers()
     {
         lock (_gate)
         {
@@ -922,9 +922,9 @@ public sealed partial class Partition : ILogListener
         : _view.Tier is { } known && (known.Remote, known.Bounds, known.LocalStart, known.Loads) == (remote, remote.Bounds, localStart, _remoteLoads) ? known
         : new TierView(remote, remote.Bounds, localStart, _remoteLoads);
 
-    internal long NowMs() => TimeOfDay.Of(_time).LatestMs;
+    public long NowMs() => TimeOfDay.Of(_time).LatestMs;
 
-    internal long MonotonicMs() => (long)_time.GetElapsedTime(0).TotalMilliseconds;
+    public long MonotonicMs() => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 
     internal PendingAcks NewPendingAcks() => new(_gate, _time);
 

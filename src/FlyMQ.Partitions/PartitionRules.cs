@@ -25,10 +25,10 @@ public sealed record PartitionRules
     public int MinInSyncReplicas { get; init; } = 1;
 
     /// <summary><c>unclean.leader.election.enable</c>: a follower cuts whatever its leader lacks.</summary>
-    internal bool AcceptsLoss { get; init; }
+    public bool AcceptsLoss { get; init; }
 
     /// <summary>Null unless clients' records are checked against the schema registry (<see cref="AppendOptions.Schemas"/>).</summary>
-    internal SchemaValidation? Schemas { get; init; }
+    public SchemaValidation? Schemas { get; init; }
 
     /// <summary>Records need keys (<c>cleanup.policy</c> with <c>compact</c>).</summary>
     public bool Compact { get; init; }
@@ -37,7 +37,7 @@ public sealed record PartitionRules
     public bool Delete { get; init; } = true;
 
     /// <summary>The age at which retention may delete a record, in ms. −1 if it deletes none for its age.</summary>
-    internal long RetentionMs { get; init; } = -1;
+    public long RetentionMs { get; init; } = -1;
 
     /// <summary>
     /// The most bytes that the records of a batch may have when decompressed: 64 for each byte of <see cref="MaxMessageBytes"/>, between 64 and 256 MiB. Each search by time may read them again.

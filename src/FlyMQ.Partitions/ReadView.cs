@@ -17,11 +17,11 @@ public sealed record ReadView(
     public Offset EpochStartOffset { get; init; }
 
     /// <summary>Has every aborted transaction that begins below <see cref="LastStableOffset"/>.</summary>
-    internal AbortedTransactions Aborted { get; init; } = AbortedTransactions.None;
+    public AbortedTransactions Aborted { get; init; } = AbortedTransactions.None;
 
     /// <summary>Null unless the partition is tiered.</summary>
-    internal TierView? Tier { get; init; }
+    public TierView? Tier { get; init; }
 
     /// <summary>The first offset that this replica's own log serves.</summary>
-    internal Offset LocalStartOffset => Tier is { } tier ? Offset.Max(tier.ServedFrom, LogStartOffset) : LogStartOffset;
+    public Offset LocalStartOffset => Tier is { } tier ? Offset.Max(tier.ServedFrom, LogStartOffset) : LogStartOffset;
 }

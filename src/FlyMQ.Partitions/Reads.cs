@@ -19,10 +19,10 @@ public readonly record struct PartitionRead(
     IReadOnlyList<AbortedTransaction> Aborted, bool ReadsFiles, Offset NextOffset)
 {
     /// <summary>The records are on their way from the bucket. The partition's watchers hear when they have come.</summary>
-    internal bool IsLoading { get; init; }
+    public bool IsLoading { get; init; }
 
     /// <summary>The number of records; null unless they are from the bucket.</summary>
-    internal int? TieredRecords { get; init; }
+    public int? TieredRecords { get; init; }
 }
 
 /// <param name="Offset">−1 when no record answers the question.</param>
@@ -30,7 +30,7 @@ public readonly record struct PartitionRead(
 public readonly record struct OffsetLookup(ErrorCode Error, Offset Offset, long TimestampMs, LeaderEpoch LeaderEpoch)
 {
     /// <summary>The download after which a search that has got OFFSET_NOT_AVAILABLE can go on. It ends without an error.</summary>
-    internal Task? Loading { get; init; }
+    public Task? Loading { get; init; }
 }
 
 public readonly record struct EpochEndOutcome(ErrorCode Error, LeaderEpoch Epoch, Offset EndOffset);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using FlyMQ.Protocol;
-using FlyMQ.Records;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Partitions;

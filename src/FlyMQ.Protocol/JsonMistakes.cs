@@ -6,7 +6,7 @@ namespace FlyMQ.Protocol;
 /// Says what is wrong with JSON that a person has written. The framework's messages name its types and options, and may
 /// quote secrets.
 /// </summary>
-internal static class JsonMistakes
+public static class JsonMistakes
 {
     private const string NeedsQuotes = "A text needs double quotes.",
         EndsEarly = "It ends too early: a quote or a bracket is not closed.",

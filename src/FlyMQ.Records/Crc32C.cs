@@ -60,7 +60,7 @@ public static class Crc32C
         return Join((uint)first, (uint)second, (uint)third);
     }
 
-    internal static uint Append(uint sum, ReadOnlySpan<byte> data)
+    public static uint Append(uint sum, ReadOnlySpan<byte> data)
     {
         for (; data.Length >= 3 * LaneBytes; data = data[(3 * LaneBytes)..])
         {

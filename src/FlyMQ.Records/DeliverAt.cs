@@ -5,7 +5,7 @@ using System.Text;
 namespace FlyMQ.Records;
 
 /// <summary>The header whose value holds a record back from share groups until a time.</summary>
-internal static class DeliverAt
+public static class DeliverAt
 {
     /// <summary>Stands for a value that is none of the <see cref="Forms"/>.</summary>
     public const long Unreadable = -1;

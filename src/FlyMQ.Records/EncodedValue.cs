@@ -1,7 +1,7 @@
 namespace FlyMQ.Records;
 
 /// <summary>A key or a value, taken apart into its schema's id and the rest.</summary>
-internal readonly ref struct EncodedValue
+public readonly ref struct EncodedValue
 {
     public SchemaId Id { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Records;
 

@@ -4,7 +4,7 @@ namespace FlyMQ.Records;
 /// The time for which a replica or a broker that was too slow has to keep up before it counts again. It doubles with
 /// each relapse, so that nothing flaps. Times are milliseconds of a monotonic clock.
 /// </summary>
-internal struct Probation
+public struct Probation
 {
     private const long LongestMs = 300_000;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Records;
 

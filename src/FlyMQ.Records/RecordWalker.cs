@@ -92,13 +92,13 @@ public ref struct RecordWalker : IDisposable
     public int ValueLength { get; private set; }
 
     /// <summary>Gets the ids of each record's schemas. Null if nobody needs them.</summary>
-    internal SchemaIdReader? Ids { get; init; }
+    public SchemaIdReader? Ids { get; init; }
 
     /// <summary>Whether to fill <see cref="DeliverAtMs"/>.</summary>
-    internal bool ReadsDelays { get; init; }
+    public bool ReadsDelays { get; init; }
 
     /// <summary>What <see cref="DeliverAt.Of"/> gives for the record.</summary>
-    internal long DeliverAtMs { get; private set; }
+    public long DeliverAtMs { get; private set; }
 
     /// <summary>True if any record so far has a header.</summary>
     public readonly bool HasHeaders => _headers > 0;

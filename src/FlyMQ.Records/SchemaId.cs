@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace FlyMQ.Records;
 
-internal enum SchemaIdKind : byte
+public enum SchemaIdKind : byte
 {
     /// <summary>The key or value is null, and so has no schema.</summary>
     OfNull,
@@ -17,7 +17,7 @@ internal enum SchemaIdKind : byte
 /// How a key or a value names its schema in a registry. Serializers write a 0 and four bytes of an id in front of it.
 /// Or a header has that, or a 1 and a guid. The last such header comes before the prefix.
 /// </summary>
-internal readonly record struct SchemaId(SchemaIdKind Kind, int Number = 0, Guid Guid = default)
+public readonly record struct SchemaId(SchemaIdKind Kind, int Number = 0, Guid Guid = default)
 {
     public const int NumberBytes = 5,
         GuidBytes = 17;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Records;
 
 /// <summary>The parts of a record, in their order. The last two are repeated.</summary>
-internal enum RecordPart
+public enum RecordPart
 {
     Key,
     Value,
@@ -13,7 +13,7 @@ internal enum RecordPart
 /// Finds the same ids as <see cref="EncodedValue.Of"/>, but needs only the first bytes of each part of a record. So a
 /// <see cref="RecordWalker"/> can feed it, and no batch is decompressed twice. Used by one thread.
 /// </summary>
-internal sealed class SchemaIdReader
+public sealed class SchemaIdReader
 {
     /// <summary>One more than a guid's header has as its name or its value, so that a longer name differs.</summary>
     public const int HeadBytes = SchemaId.GuidBytes + 1;

@@ -6,7 +6,7 @@ namespace FlyMQ.Schemas;
 /// The work that one parse or one comparison may do. A step stands for about a microsecond, or 32 bytes of memory. It
 /// counts no time, so every node gives the same answer. Used by one thread.
 /// </summary>
-internal sealed class Budget
+public sealed class Budget
 {
     /// <summary>A schema with its references may have so many words, numbers and brackets.</summary>
     public const int MaxTokens = 250_000;

@@ -4,7 +4,7 @@ namespace FlyMQ.Schemas;
 /// <param name="IsBackward">The new schema has to read what the old ones have written.</param>
 /// <param name="IsForward">The old schemas have to read what the new one writes.</param>
 /// <param name="IsTransitive">All versions count, and not only the latest.</param>
-internal sealed record CompatibilityLevel(string Name, bool IsBackward, bool IsForward, bool IsTransitive)
+public sealed record CompatibilityLevel(string Name, bool IsBackward, bool IsForward, bool IsTransitive)
 {
     public static readonly CompatibilityLevel Default = new("BACKWARD", true, false, false);
 

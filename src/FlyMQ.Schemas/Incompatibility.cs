@@ -2,13 +2,13 @@ namespace FlyMQ.Schemas;
 
 /// <summary>One reason why a reader's schema does not accept what a writer's allows.</summary>
 /// <param name="Rule">A name to search for, such as <c>READER_FIELD_MISSING_DEFAULT_VALUE</c>.</param>
-internal sealed record Incompatibility(string Rule, SchemaPath Path, string Reason)
+public sealed record Incompatibility(string Rule, SchemaPath Path, string Reason)
 {
     public override string ToString() => $"{Rule} at {Path}: {Reason}";
 }
 
 /// <summary>Collects the first incompatibilities of a comparison.</summary>
-internal sealed class Incompatibilities
+public sealed class Incompatibilities
 {
     private const int Max = 20;
 

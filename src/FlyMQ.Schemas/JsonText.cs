@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 namespace FlyMQ.Schemas;
 
 /// <summary>Reads JSON within the limits of a schema, and prints it without spaces.</summary>
-internal static class JsonText
+public static class JsonText
 {
     private static readonly JsonReaderOptions Scanning = new()
     {

@@ -5,7 +5,7 @@ using FlyMQ.Schemas.Protobuf;
 namespace FlyMQ.Schemas;
 
 /// <summary>A valid schema of any format, with its references resolved. Used by one thread.</summary>
-internal abstract class ParsedSchema
+public abstract class ParsedSchema
 {
     public abstract SchemaFormat Format { get; }
 
@@ -77,4 +77,4 @@ internal abstract class ParsedSchema
 
 /// <param name="Matches">Whether a regular expression (first) is found in a name (second); null if that cannot be told.</param>
 /// <param name="IsLenient">A JSON Schema may gain and lose optional properties, whether its objects are open or closed.</param>
-internal sealed record ComparisonOptions(Func<string, string, bool?> Matches, bool IsLenient = false);
+public sealed record ComparisonOptions(Func<string, string, bool?> Matches, bool IsLenient = false);

@@ -3,7 +3,7 @@ using System.Text;
 namespace FlyMQ.Schemas;
 
 /// <summary>The text of a schema while it is printed. Qualified names and indents can make it far longer than its source.</summary>
-internal sealed class PrintedText
+public sealed class PrintedText
 {
     private readonly StringBuilder _text = new();
 

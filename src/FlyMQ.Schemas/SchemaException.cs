@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas;
 
 /// <summary>A schema is not valid, or is past a limit. The message is for its author.</summary>
-internal sealed class SchemaException(string message, bool isTooLarge = false) : Exception(message)
+public sealed class SchemaException(string message, bool isTooLarge = false) : Exception(message)
 {
     private const int MaxQuotedChars = 200;
 

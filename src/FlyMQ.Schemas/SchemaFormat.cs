@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas;
 
 /// <summary>The language of a schema. The numbers are stored, and are never reused.</summary>
-internal enum SchemaFormat : byte
+public enum SchemaFormat : byte
 {
     Avro = 1,
     Json = 2,
@@ -9,7 +9,7 @@ internal enum SchemaFormat : byte
 }
 
 /// <summary>The formats as the REST API names them in <c>schemaType</c>.</summary>
-internal static class SchemaFormats
+public static class SchemaFormats
 {
     public static IReadOnlyList<SchemaFormat> All { get; } =
     [SchemaFormat.Json, SchemaFormat.Protobuf, SchemaFormat.Avro];

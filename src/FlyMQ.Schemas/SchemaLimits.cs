@@ -3,7 +3,7 @@ using System.Text;
 namespace FlyMQ.Schemas;
 
 /// <summary>The bounds on a schema. Stored schemas are parsed again, so a later release may only raise them.</summary>
-internal static class SchemaLimits
+public static class SchemaLimits
 {
     /// <summary>One text in UTF-8, as it is given and as it is printed.</summary>
     public const int MaxBytes = 1 << 20;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas;
 
 /// <summary>The way from a schema's root to one of its parts. It becomes a text only for a message.</summary>
-internal sealed class SchemaPath
+public sealed class SchemaPath
 {
     private const int MaxShownSteps = 24,
         MaxShownChars = 100;

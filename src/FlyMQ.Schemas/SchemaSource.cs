@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas;
 
 /// <summary>The text of a schema, with the schemas that it refers to. Two references to one schema share its object.</summary>
-internal sealed class SchemaSource(SchemaFormat format, string text, IReadOnlyList<SourceReference>? references = null)
+public sealed class SchemaSource(SchemaFormat format, string text, IReadOnlyList<SourceReference>? references = null)
 {
     public SchemaFormat Format => format;
 
@@ -11,4 +11,4 @@ internal sealed class SchemaSource(SchemaFormat format, string text, IReadOnlyLi
 }
 
 /// <param name="Name">What the referring text calls it: a type of Avro, a URI of JSON Schema, or an import of Protobuf.</param>
-internal readonly record struct SourceReference(string Name, SchemaSource Source);
+public readonly record struct SourceReference(string Name, SchemaSource Source);

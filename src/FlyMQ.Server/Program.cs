@@ -1,7 +1,7 @@
 using System.Collections;
-using FlyMQ.Broker;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Observability.Health;

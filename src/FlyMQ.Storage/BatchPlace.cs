@@ -15,7 +15,7 @@ public sealed record BatchPlace(Offset BaseOffset, Offset NextOffset, long Times
 {
     public bool Holds(Offset offset) => BaseOffset <= offset && offset < NextOffset;
 
-    internal static BatchPlace Of(in RecordBatchHeader header, long segmentMaxTimestampMs) => new(
+    public static BatchPlace Of(in RecordBatchHeader header, long segmentMaxTimestampMs) => new(
         header.BaseOffset,
         header.NextOffset,
         header.TimestampType == TimestampType.LogAppendTime || header.HasDeleteHorizon || header.BaseTimestamp < 0 ? header.MaxTimestamp : header.BaseTimestamp,

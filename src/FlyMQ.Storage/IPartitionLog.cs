@@ -129,20 +129,20 @@ public interface IPartitionLog
     ValueTask SkipToAsync(Offset start) => throw new NotSupportedException("This log cannot follow a leader.");
 
     /// <summary>The same at the offset of a snapshot, from which the log's producers are then recovered.</summary>
-    internal ValueTask SkipToAsync(ProducerSnapshot producers) => throw new NotSupportedException("This log cannot follow a leader.");
+    public ValueTask SkipToAsync(ProducerSnapshot producers) => throw new NotSupportedException("This log cannot follow a leader.");
 
     /// <summary>The base offset of the segment that takes new batches.</summary>
-    internal Offset ClosedBelow => Offset.Zero;
+    public Offset ClosedBelow => Offset.Zero;
 
     /// <summary>The bytes from an offset on, without the segment or the tail that it lies inside. Reads no file.</summary>
-    internal long BytesFrom(Offset offset) => 0;
+    public long BytesFrom(Offset offset) => 0;
 
     /// <summary>The same with the rest of that segment, as if its records had one size, or of the tail.</summary>
-    internal long EstimateBytesFrom(Offset offset) => BytesFrom(offset);
+    public long EstimateBytesFrom(Offset offset) => BytesFrom(offset);
 
     /// <summary>The end of the segments from an offset on that are older than a time, or that so many bytes follow. −1 is without limit. May read files.</summary>
     /// <exception cref="IOException"/>
-    internal Offset AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs) => from;
+    public Offset AgedBelow(Offset from, long ageMs, long newerBytes, long nowMs) => from;
 
     /// <summary>
     /// Bytes of all batches below an offset that this process has appended: the difference between two offsets is what lies between them. An offset below
@@ -214,26 +214,26 @@ public interface IPartitionLog
 public interface ILogListener
 {
     /// <summary>False while another replica decides what is deleted. The log then frees only what lies below its start offset.</summary>
-    internal bool AppliesRetention => true;
+    public bool AppliesRetention => true;
 
     /// <summary>True if the partition takes no records, which may have a reason that the log does not know.</summary>
-    internal bool IsFenced => false;
+    public bool IsFenced => false;
 
     /// <summary>Null unless the partition is tiered. It then takes the place of the log's own retention, on every replica.</summary>
-    internal LocalRetention? LocalRetention => null;
+    public LocalRetention? LocalRetention => null;
 
     /// <summary>A tiered leader's segments below an offset are past the retention of a configuration. The log keeps them until its start is raised. Called on the settler's thread.</summary>
-    internal void OnExpired(LogConfig config, Offset below)
+    public void OnExpired(LogConfig config, Offset below)
     {
     }
 
     /// <summary>Local retention would delete the records below an offset, or none with zero. Each answer serves one pass. Called on the settler's thread.</summary>
     /// <returns>The offset below which the bucket has just been seen to have them. Zero begins such a look, and the settler asks again soon.</returns>
-    internal Offset TakeConfirmedBelow(Offset wanted) => Offset.Zero;
+    public Offset TakeConfirmedBelow(Offset wanted) => Offset.Zero;
 
     /// <summary>Batches have reached their segments, or the log starts later. Called on the settler's thread.</summary>
     /// <exception cref="IOException"/>
-    internal void UpdateAbortIndexes(AbortIndexes folder)
+    public void UpdateAbortIndexes(AbortIndexes folder)
     {
     }
 
@@ -331,14 +331,14 @@ public readonly record struct ProducerSnapshotEntry(
 public sealed record RecoveredProducers(Offset Offset, IReadOnlyList<ProducerSnapshotEntry> Snapshot, IEnumerable<RecordBatchHeader> Batches, bool IsInline = false)
 {
     /// <summary>The same headers without the checks that end <see cref="Batches"/> at the first damage. They tell what a fenced log may have beyond it.</summary>
-    internal IEnumerable<RecordBatchHeader> UncheckedBatches { get; init; } = [];
+    public IEnumerable<RecordBatchHeader> UncheckedBatches { get; init; } = [];
 
     /// <summary><see cref="Batches"/> with their markers; null if the log has only the headers at hand.</summary>
-    internal IEnumerable<CheckedBatch>? Checked { get; init; }
+    public IEnumerable<CheckedBatch>? Checked { get; init; }
 
     /// <summary>The batches from the log's start up to <see cref="Offset"/>.</summary>
-    internal IEnumerable<CheckedBatch> Earlier { get; init; } = [];
+    public IEnumerable<CheckedBatch> Earlier { get; init; } = [];
 
     /// <summary>Null in a log without files.</summary>
-    internal AbortIndexes? AbortIndexes { get; init; }
+    public AbortIndexes? AbortIndexes { get; init; }
 }

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Storage;
 
 /// <summary>Which epoch wrote from which offset on (KIP-101), ascending in both. Touched under the log's gate only.</summary>
-internal sealed class LeaderEpochs
+public sealed class LeaderEpochs
 {
     private readonly List<(LeaderEpoch Epoch, Offset Start)> _entries = [];
 

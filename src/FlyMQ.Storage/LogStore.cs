@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Threads;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Erasing;
 using FlyMQ.Storage.Journal;
@@ -128,10 +129,10 @@ public sealed class LogStore : ILogStore
     public int FencedLogs => Fenced.Count();
 
     /// <inheritdoc cref="FencedLogs"/>
-    internal IEnumerable<IPartitionLog> Fenced => _logs.Select(log => log.Value).Where(log => log.FenceReason is not null || log.Listener?.IsFenced == true);
+    public IEnumerable<IPartitionLog> Fenced => _logs.Select(log => log.Value).Where(log => log.FenceReason is not null || log.Listener?.IsFenced == true);
 
     /// <summary>Logs that take writes, although background work has found a file of theirs missing or damaged.</summary>
-    internal int DamagedLogs => _logs.Count(log => log.Value is { FenceReason: null, IsDamaged: true });
+    public int DamagedLogs => _logs.Count(log => log.Value is { FenceReason: null, IsDamaged: true });
 
     /// <summary>Logs in the data folder that the cluster's metadata does not know.</summary>
     public int StrayLogs => _strays.Count;

@@ -54,7 +54,7 @@ public sealed record LogStoreOptions
     public TimeSpan IdleInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The time that a clean stop may spend on taking deleted records out of segments and kept files.</summary>
-    internal TimeSpan EraseAtStop { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan EraseAtStop { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The size of the pieces of memory that the journal is written from; a larger batch gets one of its own.</summary>
     public int ChunkBytes { get; init; } = 1 << 20;
@@ -91,10 +91,10 @@ public sealed record LogStoreOptions
     /// <summary><c>storage.write_once</c>: under heavy load, large batches stay in the journal's files and are not copied to segments.</summary>
     public bool WriteOnce { get; init; } = true;
 
-    internal KeepingRules Keeping { get; init; } = new();
+    public KeepingRules Keeping { get; init; } = new();
 
     /// <summary>True once the data folder is marked with a format that has kept files. Asked by the settler.</summary>
-    internal Func<bool> HasKeptFormat { get; init; } = static () => false;
+    public Func<bool> HasKeptFormat { get; init; } = static () => false;
 
     /// <summary>False: nothing happens by itself; the owner calls <see cref="LogStore.FlushOnce"/>, <see cref="LogStore.SettleOnce"/>, <see cref="LogStore.CheckpointOnce"/> (simulation).</summary>
     public bool Threads { get; init; } = true;

@@ -9,7 +9,7 @@ using FlyMQ.Storage.Segments;
 namespace FlyMQ.Storage;
 
 // The fence of a log whose older segments or kept files are missing. It is the only one that ends without a restart.
-internal sealed partial class PartitionLog
+public sealed partial class PartitionLog
 {
     // Only rises, under the gate.
     private Offset _lostBelow;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Kept;
@@ -21,7 +21,7 @@ namespace FlyMQ.Storage;
 /// A log has two locks. <c>_appending</c> is held from the copy into the journal until the batch is in the tail. The journal's writer takes it before it reports a flush, so a flushed batch is always in
 /// the tail. Readers do not take it. <see cref="LogState.Gate"/> guards tail and segments, and is taken after <c>_appending</c>.
 /// </remarks>
-internal sealed partial class PartitionLog : IPartitionLog
+public sealed partial class PartitionLog : IPartitionLog
 {
     private readonly LogStore _store;
     private readonly LogSearch _search;

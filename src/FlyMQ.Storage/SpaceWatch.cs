@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Storage;
 
@@ -12,7 +12,7 @@ namespace FlyMQ.Storage;
 /// <param name="count">Counts the logs and the segments of the store.</param>
 /// <param name="writtenBytes">Tells <see cref="Journal.Journal.WrittenDiskBytes"/>.</param>
 /// <param name="hasFailed">Tells whether the store has failed. It refuses writes then, also when there is room again.</param>
-internal sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes, Func<bool> hasFailed)
+public sealed class SpaceWatch(IFiles files, LogStoreOptions options, StorageEvents events, Func<(int Logs, int Segments)> count, Func<long> writtenBytes, Func<bool> hasFailed)
 {
     private const long BlockBytes = 4096;
     private const long NearlyFullBytes = 2L << 30;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Storage;
 
 /// <summary>The storage's log lines (ids 3000–3999).</summary>
-internal sealed partial class StorageEvents(ILogger logger)
+public sealed partial class StorageEvents(ILogger logger)
 {
     [LoggerMessage(3000, LogLevel.Critical, "{Reason}")]
     public partial void JournalFailed(Exception exception, string reason);

@@ -10,7 +10,7 @@ namespace FlyMQ.Storage;
 /// <param name="AppendedMs">The time of the append, ms since 1970.</param>
 /// <param name="BytesBefore">The bytes of all batches that were appended to the log before this one, since the store was opened.</param>
 /// <param name="Kept">The place where the batch stays, if the settler is not to copy it.</param>
-internal readonly record struct TailBatch(
+public readonly record struct TailBatch(
     Chunk Chunk, int Position, int Length, Offset BaseOffset, Offset NextOffset, long MaxTimestampMs, long AppendedMs, LeaderEpoch Epoch, bool StartsSegment, int Records,
     long BytesBefore, KeptPlace Kept = default)
 {
@@ -21,7 +21,7 @@ internal readonly record struct TailBatch(
 }
 
 /// <summary>The batches of a log that are not in its segments yet, in order. Touched under the log's gate only.</summary>
-internal sealed class Tail(SmallSegments smallSegments)
+public sealed class Tail(SmallSegments smallSegments)
 {
     private const int FirstLength = 8;
 

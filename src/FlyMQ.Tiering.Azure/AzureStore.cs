@@ -12,7 +12,7 @@ using FlyMQ.Tiering.Http;
 namespace FlyMQ.Tiering.Azure;
 
 /// <summary>A container of Azure's Blob Storage. The SDK is loaded at the first call.</summary>
-internal sealed class AzureStore(BucketOptions bucket, TimeProvider time) : IObjectStore
+public sealed class AzureStore(BucketOptions bucket, TimeProvider time) : IObjectStore
 {
     /// <summary>The first version of the API whose listings can begin at a name.</summary>
     private const BlobClientOptions.ServiceVersion Api = BlobClientOptions.ServiceVersion.V2026_02_06;

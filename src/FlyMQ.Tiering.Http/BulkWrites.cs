@@ -1,4 +1,4 @@
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Base.Buffers;
 
 namespace FlyMQ.Tiering.Http;
 
@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering.Http;
 /// takes one system call instead of one for each record of TLS. One write at a time.
 /// </summary>
 /// <param name="belowTls">Null if the records cannot be gathered.</param>
-internal sealed class BulkWrites(Stream plain, GatheringStream? belowTls) : Stream
+public sealed class BulkWrites(Stream plain, GatheringStream? belowTls) : Stream
 {
     /// <summary>With the headers of its records, a piece fits the buffer of a <see cref="GatheringStream"/>.</summary>
     public const int PieceBytes = 240 << 10;

@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 namespace FlyMQ.Tiering.Http;
 
 /// <summary>Checks that an answer has the bytes that were asked for. A proxy may ignore or shorten a range (RFC 9110).</summary>
-internal static class ByteRanges
+public static class ByteRanges
 {
     /// <param name="contentRange">The header; null if the answer is the whole object.</param>
     /// <returns>The bytes to take from the beginning of the answer. Fewer than wanted only at the object's end.</returns>

@@ -6,7 +6,7 @@ using System.Runtime.InteropServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Base.Buffers;
 
 namespace FlyMQ.Tiering.Http;
 
@@ -15,7 +15,7 @@ namespace FlyMQ.Tiering.Http;
 /// <param name="certificateFile">Null for the authorities that the machine trusts.</param>
 /// <exception cref="IOException">The file of certificates cannot be read.</exception>
 /// <exception cref="CryptographicException">It is damaged.</exception>
-internal sealed class StoreConnections(Uri? endpoint, string? certificateFile)
+public sealed class StoreConnections(Uri? endpoint, string? certificateFile)
 {
     /// <summary>A store's addresses change, and a new connection looks them up again.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(2);

@@ -6,7 +6,7 @@ using FlyMQ.Tiering.Http;
 namespace FlyMQ.Tiering.S3;
 
 /// <summary>A bucket of AWS or of another store with S3's API. The SDK is loaded at the first call.</summary>
-internal sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObjectStore
+public sealed class S3Store(BucketOptions bucket, TimeProvider time) : IObjectStore
 {
     private readonly StoreCalls _calls = new(bucket.Address, time, S3Failures.CauseOf, S3Failures.Explain);
     private readonly S3Uploads _uploads = new(bucket);

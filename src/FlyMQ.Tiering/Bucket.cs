@@ -12,7 +12,7 @@ namespace FlyMQ.Tiering;
 /// <see cref="ObjectStoreException"/>. Any thread.
 /// </summary>
 /// <param name="image">Says where restored partitions find the objects that they have not copied yet.</param>
-internal sealed class Bucket(
+public sealed class Bucket(
     Func<IObjectStore>? store,
     ObjectKeys keys,
     Func<ClusterImage> image,

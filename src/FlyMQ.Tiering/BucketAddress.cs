@@ -1,7 +1,7 @@
 namespace FlyMQ.Tiering;
 
 /// <summary>The kinds of stores that can hold a bucket.</summary>
-internal enum StoreKind
+public enum StoreKind
 {
     S3,
     Folder,
@@ -11,7 +11,7 @@ internal enum StoreKind
 /// <summary>A place in a bucket as operators write it: <c>s3://BUCKET/PREFIX</c>, <c>azure://CONTAINER/PREFIX</c> or <c>file:///FOLDER</c>.</summary>
 /// <param name="Name">The bucket's name, or the absolute path of a folder.</param>
 /// <param name="Prefix">The folder of all keys, without slashes around it. Empty for the whole bucket, and for a folder.</param>
-internal sealed record BucketAddress(StoreKind Kind, string Name, string Prefix)
+public sealed record BucketAddress(StoreKind Kind, string Name, string Prefix)
 {
     public const int MaxPrefixLength = 256;
 

@@ -1,7 +1,7 @@
 namespace FlyMQ.Tiering;
 
 /// <summary>Where a bucket is, and how to log in to it.</summary>
-internal sealed record BucketOptions
+public sealed record BucketOptions
 {
     public StoreKind Kind { get; init; }
 

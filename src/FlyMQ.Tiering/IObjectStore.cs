@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering;
 /// Callers write a key once, or again with the same bytes, so a store needs no conditional write. They also retry, with
 /// pauses. A call that has failed or was cancelled may still take effect later.
 /// </remarks>
-internal interface IObjectStore : IDisposable
+public interface IObjectStore : IDisposable
 {
     /// <summary>Whether the store keeps what is deleted. That is known after a write and a deletion.</summary>
     bool KeepsVersions => false;
@@ -37,7 +37,7 @@ internal interface IObjectStore : IDisposable
 }
 
 /// <param name="WrittenAt">By the store's clock.</param>
-internal readonly record struct StoredObject(string Key, long Bytes, DateTimeOffset WrittenAt);
+public readonly record struct StoredObject(string Key, long Bytes, DateTimeOffset WrittenAt);
 
 /// <param name="HasMore">Further keys may follow the last of this page, which is then not empty.</param>
-internal sealed record ObjectPage(IReadOnlyList<StoredObject> Objects, bool HasMore);
+public sealed record ObjectPage(IReadOnlyList<StoredObject> Objects, bool HasMore);

@@ -13,7 +13,7 @@ namespace FlyMQ.Tiering;
 /// A node's replicas of tiered partitions, and what they share. The one thread that has the partitions follow the image
 /// calls <see cref="Configure"/> and <see cref="Forget"/>. Any thread may call the rest.
 /// </summary>
-internal sealed class NodeTiers(TierParts parts)
+public sealed class NodeTiers(TierParts parts)
 {
     private const int Attempts = 6;
 

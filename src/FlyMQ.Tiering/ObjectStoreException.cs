@@ -3,7 +3,7 @@ using FlyMQ.Metadata.Tiers;
 namespace FlyMQ.Tiering;
 
 /// <summary>Why a call of an <see cref="IObjectStore"/> has failed.</summary>
-internal enum ObjectFault
+public enum ObjectFault
 {
     /// <summary>No answer has come, or the store is busy or broken. The outcome is unknown, and a retry may help.</summary>
     Unreachable,
@@ -19,7 +19,7 @@ internal enum ObjectFault
 }
 
 /// <summary>What an operator has to look at after a store has failed.</summary>
-internal enum StoreCause
+public enum StoreCause
 {
     /// <summary>The store is busy or broken, or does not keep its promises.</summary>
     Store,
@@ -36,7 +36,7 @@ internal enum StoreCause
 }
 
 /// <param name="message">Names the object and the reason. It is logged, so it has no secret.</param>
-internal sealed class ObjectStoreException(ObjectFault fault, string message, Exception? cause = null)
+public sealed class ObjectStoreException(ObjectFault fault, string message, Exception? cause = null)
     : IOException(message, cause)
 {
     public ObjectStoreException(StoreCause cause, string message, Exception? inner = null)

@@ -2,7 +2,7 @@ namespace FlyMQ.Tiering;
 
 /// <summary>Repeats a call without an answer. Work of many calls would otherwise never end on a flaky store.</summary>
 /// <param name="pauseAsync">Hears of a failure and of the attempt's number from 1, and waits before the next.</param>
-internal sealed class PatientStore(IObjectStore store, int attempts, Func<ObjectStoreException, int, Task> pauseAsync)
+public sealed class PatientStore(IObjectStore store, int attempts, Func<ObjectStoreException, int, Task> pauseAsync)
     : IObjectStore
 {
     public Task<int> GetAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellation) =>

@@ -3,7 +3,7 @@ namespace FlyMQ.Tiering;
 /// <summary>Gives each call of a real store its time limit, and its one type of failure.</summary>
 /// <param name="causeOf">Tells the store's own exceptions apart.</param>
 /// <param name="explain">Says what has gone wrong, for an operator.</param>
-internal sealed class StoreCalls(
+public sealed class StoreCalls(
     BucketAddress bucket,
     TimeProvider time,
     Func<Exception, StoreCause> causeOf,

@@ -11,7 +11,7 @@ namespace FlyMQ.Tiering;
 /// All that tiering needs of its node. The classes of this project start no thread and set no timer. They go on where
 /// these parts complete their tasks, so the cluster's simulation runs them as they are.
 /// </summary>
-internal sealed record TierParts
+public sealed record TierParts
 {
     public required int NodeId { get; init; }
 

@@ -18,7 +18,7 @@ namespace FlyMQ.Tiering;
 /// One replica's knowledge of its partition in the bucket, for one unbroken time of tiering. Any thread. Its lock
 /// orders the writers of the fields, and readers take none.
 /// </summary>
-internal sealed class TieredLog : IRemoteLog
+public sealed class TieredLog : IRemoteLog
 {
     private readonly Lock _gate = new();
     private readonly NodeTiers _tiers;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Tiering;
 
 /// <summary>The log lines of backups (ids 9140–9159).</summary>
-internal sealed partial class TieringEvents
+public sealed partial class TieringEvents
 {
     private long? _refusedAt;
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Tiering;
 
 /// <summary>The kinds of work that can fail.</summary>
-internal enum TierWork
+public enum TierWork
 {
     Upload,
     Download,
@@ -19,7 +19,7 @@ internal enum TierWork
 }
 
 /// <summary>The log lines of tiering (ids 9000–9199), and its count of failures. Any thread.</summary>
-internal sealed partial class TieringEvents(ILogger logger, TimeProvider time)
+public sealed partial class TieringEvents(ILogger logger, TimeProvider time)
 {
     /// <summary>In an outage every partition fails, again and again.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);

@@ -3,7 +3,7 @@ using FlyMQ.Tiering.Formats;
 namespace FlyMQ.Tiering;
 
 /// <summary>The settings of tiered storage, without those of the bucket. Times in milliseconds, sizes in bytes.</summary>
-internal sealed record TieringOptions
+public sealed record TieringOptions
 {
     /// <summary>Records are uploaded after so long, even if their segment is still open.</summary>
     public long MaxLagMs { get; init; } = 3_600_000;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Mirrors.Settings;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Tests;
 

@@ -2,9 +2,9 @@ using System.Text;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Nodes;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

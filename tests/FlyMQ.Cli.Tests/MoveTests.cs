@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Commands;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Cli.Tests;

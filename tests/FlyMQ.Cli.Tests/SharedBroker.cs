@@ -5,8 +5,8 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

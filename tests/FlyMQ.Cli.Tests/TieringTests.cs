@@ -2,8 +2,8 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Replication;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Control;
+using FlyMQ.Replication;
 
 namespace FlyMQ.Cluster.Tests;
 

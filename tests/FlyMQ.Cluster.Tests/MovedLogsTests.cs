@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Cluster.Tests;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using FlyMQ.Base.Files;
 using FlyMQ.Cluster.Tests.Model;
-using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging.Abstractions;

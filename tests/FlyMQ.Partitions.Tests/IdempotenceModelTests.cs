@@ -1,6 +1,5 @@
 using CsCheck;
 using FlyMQ.Protocol;
-using FlyMQ.Records;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Partitions.Tests;

@@ -1,7 +1,7 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -1,5 +1,6 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 using FlyMQ.Records.Tests;
 
 namespace FlyMQ.Partitions.Tests;

@@ -1,8 +1,8 @@
-using FlyMQ.Admin.Registry;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Registry.RecordChecks;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Json;
 using static FlyMQ.Compatibility.Schemas.RecordsClient;

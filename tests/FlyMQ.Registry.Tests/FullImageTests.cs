@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Raft.Voting;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Raft.Voting;
 using FlyMQ.Records;
 
 namespace FlyMQ.Registry.Tests;

@@ -1,8 +1,8 @@
-using FlyMQ.Admin.Registry;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Security.Audit;
 

@@ -1,7 +1,8 @@
 using System.Text.Json;
-using FlyMQ.Admin.Registry;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Records;
+using FlyMQ.Registry.RecordChecks;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Values;
 

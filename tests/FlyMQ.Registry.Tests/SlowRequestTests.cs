@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Text;
-using FlyMQ.Admin.Registry;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Metadata;
+using FlyMQ.Registry.Routes;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
-using FlyMQ.Admin.Registry;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Protocol;
+using FlyMQ.Registry.Routes;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Security.Audit;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using FlyMQ.Admin.Registry;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Registry.Store;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 

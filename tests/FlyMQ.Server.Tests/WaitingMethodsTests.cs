@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using FlyMQ.Admin.Api;
-using FlyMQ.Broker;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Observability.Health;

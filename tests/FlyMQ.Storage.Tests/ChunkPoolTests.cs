@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Buffers;
 using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Tests;

@@ -1,6 +1,6 @@
 using System.Buffers;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
 using Microsoft.Extensions.Logging.Abstractions;
 

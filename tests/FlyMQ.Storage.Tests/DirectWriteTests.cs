@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
+using FlyMQ.Base.Buffers;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

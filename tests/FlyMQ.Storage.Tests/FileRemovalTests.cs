@@ -1,4 +1,3 @@
-using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Tests;

@@ -1,4 +1,4 @@
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Storage.Tests;
 

@@ -1,5 +1,5 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
 using Microsoft.Extensions.Logging.Abstractions;
 

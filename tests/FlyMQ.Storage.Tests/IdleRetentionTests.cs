@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

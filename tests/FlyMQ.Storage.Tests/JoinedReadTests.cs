@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

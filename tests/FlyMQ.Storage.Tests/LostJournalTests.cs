@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Files;
-using FlyMQ.Files.Linux;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Linux;
 
 namespace FlyMQ.Storage.Tests;
 

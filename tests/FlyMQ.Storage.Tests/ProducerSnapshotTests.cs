@@ -1,5 +1,5 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Tests;
 using Microsoft.Extensions.Logging;

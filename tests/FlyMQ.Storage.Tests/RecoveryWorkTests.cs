@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Recovery;
 using Microsoft.Extensions.Logging.Abstractions;
 

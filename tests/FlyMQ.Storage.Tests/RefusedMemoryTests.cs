@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,5 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Threads;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
-using FlyMQ.Files;
-using FlyMQ.Files.Linux;
+using FlyMQ.Base.Linux;
+using FlyMQ.Base.Threads;
 using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

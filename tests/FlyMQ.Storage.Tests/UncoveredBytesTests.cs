@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Tests;

@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Tests;
 
 namespace FlyMQ.Storage.Tests;

@@ -70,9 +70,9 @@ public sealed class PackageTests
             var used = metadata.TypeReferences.Select(type =>
                 $"{metadata.GetString(metadata.GetTypeReference(type).Name)}"
             );
-            // FlyMQ.Files has the program's calls to the system too, such as its standard output.
-            var isFiles = Path.GetFileName(path) == "FlyMQ.Files.dll";
-            string[] banned = isFiles ? ["PosixSignalRegistration"] : ["PosixSignalRegistration", "Console"];
+            // FlyMQ.Base has the program's calls to the system too, such as its standard output.
+            var isBase = Path.GetFileName(path) == "FlyMQ.Base.dll";
+            string[] banned = isBase ? ["PosixSignalRegistration"] : ["PosixSignalRegistration", "Console"];
             Assert.Empty(used.Intersect(banned).Select(type => $"{type} in {Path.GetFileName(path)}"));
         }
     }

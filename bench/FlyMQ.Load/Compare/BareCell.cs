@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using FlyMQ.Files;
+using FlyMQ.Base.Buffers;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Load.Compare;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using FlyMQ.Files;
+using FlyMQ.Base.Buffers;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Load.Compare;
 

@@ -1,4 +1,5 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Buffers;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Load.Compare;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using FlyMQ.Admin.Console;
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Administration;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
@@ -12,7 +12,7 @@ namespace FlyMQ.Admin.Api;
 /// <summary>Answers requests: checks the password and the rate of requests, and lets the routes answer.</summary>
 /// <param name="newClient">Makes the client of a new connection.</param>
 /// <param name="router">Built for the first request that gets past the login.</param>
-internal sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<AdminRouter> router, AdminCounts counts, TimeProvider time, ILoggerFactory loggers) : IHttpApi
+public sealed class AdminApi(Func<IPEndPoint, AdminClient> newClient, Lazy<AdminRouter> router, AdminCounts counts, TimeProvider time, ILoggerFactory loggers) : IHttpApi
 {
     private readonly AdminEvents _events = new(loggers.CreateLogger("FlyMQ.Admin"));
     private readonly RequestRates _rates = new(time);

@@ -1,10 +1,10 @@
-using FlyMQ.Admin.Http;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Http;
 
 namespace FlyMQ.Admin.Api;
 
 /// <summary>The admin API. The section exists while <c>admin.enabled</c> is on.</summary>
-internal sealed class AdminSection(AdminCounts counts) : IMetricsSection
+public sealed class AdminSection(AdminCounts counts) : IMetricsSection
 {
     private static readonly MetricFamily Requests = new("flymq_admin_requests_total", MetricType.Counter, "Requests to the admin API, by how they ended", "result");
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Trails;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Http;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Audit.Reading;
 using Microsoft.AspNetCore.Http;
@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace FlyMQ.Admin.Api;
 
 /// <summary>Events of the audit trail: <c>/api/v1/audit/events</c> has pages of them, <c>/api/v1/audit/export</c> all that match.</summary>
-internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders readers) : IAdminEndpoint
+public abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders readers) : IAdminEndpoint
 {
     public abstract string Path { get; }
 
@@ -120,7 +120,7 @@ internal abstract class AuditEndpoint(IFiles files, string? folder, TrailReaders
 }
 
 /// <summary>A page of events as JSON, with the cursor of the next one.</summary>
-internal sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
+public sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
 {
     private const int UsualLimit = 100;
 
@@ -168,7 +168,7 @@ internal sealed class AuditEventsEndpoint(IFiles files, string? folder, TrailRea
 }
 
 /// <summary>All events that match, archives included, the oldest first. They are sent while they are read.</summary>
-internal sealed class AuditExportEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
+public sealed class AuditExportEndpoint(IFiles files, string? folder, TrailReaders readers) : AuditEndpoint(files, folder, readers)
 {
     public override string Path => "/api/v1/audit/export";
 

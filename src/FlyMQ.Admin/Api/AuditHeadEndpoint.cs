@@ -1,6 +1,6 @@
 using System.Globalization;
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Trails;
+using FlyMQ.Http;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Audit;
 using Microsoft.AspNetCore.Http;
@@ -10,7 +10,7 @@ namespace FlyMQ.Admin.Api;
 /// <summary>The number and hash of the trail's last line, as the broker remembers them. A verification that knows this line finds any cut before it.</summary>
 /// <param name="trail">Null when the broker keeps none.</param>
 /// <param name="nodeId">Null on a single node.</param>
-internal sealed class AuditHeadEndpoint(AuditTrail? trail, int? nodeId = null) : IAdminEndpoint
+public sealed class AuditHeadEndpoint(AuditTrail? trail, int? nodeId = null) : IAdminEndpoint
 {
     public string Path => "/api/v1/audit/head";
 

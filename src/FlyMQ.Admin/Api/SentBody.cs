@@ -1,5 +1,5 @@
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Trails;
+using FlyMQ.Http;
 namespace FlyMQ.Admin.Api;
 
 /// <summary>The body of an answer. While a slow client takes it, others read the trail.</summary>

@@ -1,5 +1,5 @@
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace FlyMQ.Admin.Balancing;

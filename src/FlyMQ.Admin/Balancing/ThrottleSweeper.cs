@@ -1,5 +1,5 @@
-using FlyMQ.Admin.Http;
 using FlyMQ.Broker;
+using FlyMQ.Http;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 
@@ -9,7 +9,7 @@ namespace FlyMQ.Admin.Balancing;
 /// Deletes a <see cref="MoveThrottle"/> when its moves are over, so that no client has to stay for that. Every node
 /// watches, and the controller acts. Touched by its own loop only.
 /// </summary>
-internal sealed class ThrottleSweeper : IAsyncDisposable
+public sealed class ThrottleSweeper : IAsyncDisposable
 {
     private const int TopicsOfCommand = 2000;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Http;
 using FlyMQ.Records;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

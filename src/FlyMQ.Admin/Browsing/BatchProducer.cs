@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Topics;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
@@ -11,6 +10,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Transactions;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Admin.Browsing;
 

@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;

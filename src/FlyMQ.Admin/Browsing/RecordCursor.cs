@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.IO.Compression;
-using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
+using FlyMQ.Http;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Admin.Browsing;

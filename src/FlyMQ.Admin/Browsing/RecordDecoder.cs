@@ -1,8 +1,8 @@
 using System.Text;
-using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Records;
+using FlyMQ.Registry;
 using FlyMQ.Schemas.Protobuf;
 using FlyMQ.Schemas.Values;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Unicode;
-using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Values;
 

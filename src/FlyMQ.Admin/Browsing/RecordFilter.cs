@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Base.Text;
 using FlyMQ.Records;
 
 namespace FlyMQ.Admin.Browsing;

@@ -1,6 +1,6 @@
 using System.Text;
-using FlyMQ.Client.Admin;
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Admin.Browsing;
 

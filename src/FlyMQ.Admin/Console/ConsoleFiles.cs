@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
-using FlyMQ.Admin.Http;
+using FlyMQ.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace FlyMQ.Admin.Console;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using FlyMQ.Admin.Http;
-using FlyMQ.Broker.Administration;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using FlyMQ.Broker.Administration;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Admin.Console;
 

@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.ShareGroups.Reports;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Diagnosis;

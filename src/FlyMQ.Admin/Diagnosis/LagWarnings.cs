@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Diagnosis;

@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata.Quotas;
 using static FlyMQ.Admin.Diagnosis.Phrases;

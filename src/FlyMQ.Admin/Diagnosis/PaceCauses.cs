@@ -1,4 +1,4 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Diagnosis;

@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 
 namespace FlyMQ.Admin.Diagnosis;

@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
-using FlyMQ.Partitions.Sharing;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Admin.Diagnosis;
 

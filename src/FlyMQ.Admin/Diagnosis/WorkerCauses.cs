@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.ShareGroups.Reports;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Diagnosis;

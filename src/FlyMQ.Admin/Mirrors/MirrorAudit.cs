@@ -4,6 +4,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Control;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
 

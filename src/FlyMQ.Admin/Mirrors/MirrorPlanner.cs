@@ -1,13 +1,16 @@
 using System.Collections.Immutable;
-using FlyMQ.Admin.Mirrors.Schemas;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Groups;
+using FlyMQ.Mirroring.Rules;
+using FlyMQ.Mirroring.Source;
 using FlyMQ.Partitions;
 using FlyMQ.Security.Acls;
 

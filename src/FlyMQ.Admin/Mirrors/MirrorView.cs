@@ -1,8 +1,8 @@
-using FlyMQ.Admin.Mirrors.Schemas;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Mirroring.Schemas;
 
 namespace FlyMQ.Admin.Mirrors;
 

@@ -1,10 +1,11 @@
-using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
 using FlyMQ.Protocol.Messages.Transactions;
 
 namespace FlyMQ.Admin.Mirrors;

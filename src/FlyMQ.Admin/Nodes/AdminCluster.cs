@@ -1,20 +1,21 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Admin.Http;
-using FlyMQ.Admin.Registry;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Http;
+using FlyMQ.Mirroring.Control;
 using FlyMQ.Observability.Health;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Registry;
+using FlyMQ.Registry.RecordChecks;
 
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>
 /// Lets the admin API ask any node, this one included, and answers the other nodes. Safe to call from any thread.
 /// </summary>
-internal sealed class AdminCluster : IAsyncDisposable
+public sealed class AdminCluster : IAsyncDisposable
 {
     /// <summary>More handshakes at once could displace those of the cluster's own connections.</summary>
     private const int ConnectionsToNode = 8;

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security;
 
 namespace FlyMQ.Admin.Nodes;

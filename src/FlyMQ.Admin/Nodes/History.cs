@@ -1,7 +1,7 @@
-using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Lag;
-using FlyMQ.Client.Admin;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Http;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -9,7 +9,7 @@ namespace FlyMQ.Admin.Nodes;
 /// This node's traffic and lag of the last hour, in memory. One loop takes the samples, at the same clock times on all
 /// nodes. Safe to read from any thread.
 /// </summary>
-internal sealed class History : IAsyncDisposable
+public sealed class History : IAsyncDisposable
 {
     public const int StepSeconds = 5;
 

@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Lag;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Broker.Consumption;
 
 namespace FlyMQ.Admin.Nodes;
 

@@ -1,9 +1,9 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>Adds up the histories of the nodes.</summary>
-internal static class MergedHistory
+public static class MergedHistory
 {
     /// <summary>True if the samples of these nodes are all parts of the sum at that time.</summary>
     public delegate bool IsWhole(DateTimeOffset time, IEnumerable<int> nodes);

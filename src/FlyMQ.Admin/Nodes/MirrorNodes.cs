@@ -1,6 +1,6 @@
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Broker.Mirroring;
 using FlyMQ.Coordination.Offsets;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Groups;
 
 namespace FlyMQ.Admin.Nodes;
 

@@ -1,16 +1,17 @@
 using System.Text.Json.Serialization;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Mirroring;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Offsets;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Groups;
+using FlyMQ.ShareGroups.Reports;
 using FlyMQ.Tiering.Adopting;
 
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>Numbers are never reused.</summary>
-internal enum ReportKind
+public enum ReportKind
 {
     Status = 1,
     Traffic = 2,
@@ -45,7 +46,7 @@ internal enum ReportKind
 /// <param name="Topics">The topics of <see cref="ReportKind.Topics"/>.</param>
 /// <param name="Group">One group, with its partitions; null for all groups.</param>
 /// <param name="Catalog">The key of the stranger's catalog that <see cref="ReportKind.Adoption"/> is about.</param>
-internal sealed record ReportRequest(
+public sealed record ReportRequest(
     ReportKind Kind,
     IReadOnlyList<string>? Topics = null,
     string? Group = null,
@@ -57,7 +58,7 @@ internal sealed record ReportRequest(
 );
 
 /// <summary>A node's answer. Only the field that was asked for is set.</summary>
-internal sealed record NodeReport(
+public sealed record NodeReport(
     int Node,
     NodeStatus? Status = null,
     IReadOnlyList<TrafficSample>? Traffic = null,
@@ -78,17 +79,17 @@ internal sealed record NodeReport(
 );
 
 /// <summary>The offsets of a partition from one, and before another. Only its leader answers with their records' number.</summary>
-internal sealed record RecordRange(string Topic, int Partition, long From, long To);
+public sealed record RecordRange(string Topic, int Partition, long From, long To);
 
 /// <param name="IsUpperBound">True if there may be fewer.</param>
-internal sealed record RecordCount(long Records, bool IsUpperBound);
+public sealed record RecordCount(long Records, bool IsUpperBound);
 
 /// <summary>A node's tiered replicas beside a stranger's catalog.</summary>
 /// <param name="Failure">Why they could not be compared, in a sentence.</param>
-internal sealed record SurveyReport(IReadOnlyList<ReplicaFinding> Replicas, string? Failure = null);
+public sealed record SurveyReport(IReadOnlyList<ReplicaFinding> Replicas, string? Failure = null);
 
 /// <param name="MinFreeBytes">With less free disk space the node refuses records.</param>
-internal sealed record NodeStatus(
+public sealed record NodeStatus(
     string Version,
     double UptimeSeconds,
     long MetadataOffset,
@@ -100,7 +101,7 @@ internal sealed record NodeStatus(
 );
 
 /// <summary>A node's traffic during one step, per second.</summary>
-internal sealed record TrafficSample(
+public sealed record TrafficSample(
     DateTimeOffset Time,
     double RecordsIn,
     double RecordsOut,
@@ -111,18 +112,18 @@ internal sealed record TrafficSample(
 );
 
 /// <summary>The requests whose latency was between two bounds. Nodes may have different bounds.</summary>
-internal readonly record struct LatencyBucket(float FromMs, float ToMs, int Count);
+public readonly record struct LatencyBucket(float FromMs, float ToMs, int Count);
 
 /// <param name="RecordsIn">Null for a topic that the metrics count together with others.</param>
 /// <param name="Partitions">Those that the node leads.</param>
-internal sealed record TopicReport(
+public sealed record TopicReport(
     string Name,
     long? RecordsIn,
     IReadOnlyList<PartitionReport> Partitions,
     double? RecordsPerSecond = null
 );
 
-internal readonly record struct PartitionReport(
+public readonly record struct PartitionReport(
     int Partition,
     long Start,
     long End,
@@ -132,14 +133,14 @@ internal readonly record struct PartitionReport(
 );
 
 /// <summary>What only the leader knows of a tiered partition.</summary>
-internal sealed record TierReport(long LocalStart, long LagBytes, long LagMs);
+public sealed record TierReport(long LocalStart, long LagBytes, long LagMs);
 
 /// <param name="Members">0 on nodes that do not coordinate the group.</param>
 /// <param name="Lags">One for each topic. In the report of one group, one for each partition that the node leads.</param>
-internal sealed record GroupReport(string Id, int Members, IReadOnlyList<LagReport> Lags);
+public sealed record GroupReport(string Id, int Members, IReadOnlyList<LagReport> Lags);
 
 /// <param name="Partition">Null for a whole topic.</param>
-internal sealed record LagReport(string Topic, LagInfo Lag, int? Partition = null);
+public sealed record LagReport(string Topic, LagInfo Lag, int? Partition = null);
 
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata,

@@ -1,13 +1,13 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Trails;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>Verifies this node's audit trail against the last line that the broker remembers.</summary>
-internal sealed class TrailChecker(IFiles files, string folder, AuditTrail trail, TrailReaders readers)
+public sealed class TrailChecker(IFiles files, string folder, AuditTrail trail, TrailReaders readers)
 {
     /// <summary>The last line may be in the middle of its write.</summary>
     private const int Attempts = 5;

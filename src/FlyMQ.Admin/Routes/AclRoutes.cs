@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Apis.Security;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
-using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
+using FlyMQ.Http;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Security.Audit;
 using FlyMQ.Tiering;

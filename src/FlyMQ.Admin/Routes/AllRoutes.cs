@@ -1,11 +1,11 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace FlyMQ.Admin.Routes;
 
-internal static class AllRoutes
+public static class AllRoutes
 {
     public static void Map(IEndpointRouteBuilder routes)
     {

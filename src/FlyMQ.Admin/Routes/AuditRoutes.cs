@@ -1,7 +1,7 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Admin.Trails;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Audit.Reading;
 using Microsoft.AspNetCore.Builder;

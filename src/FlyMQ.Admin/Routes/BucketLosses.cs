@@ -1,7 +1,7 @@
-using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
+using FlyMQ.Http;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Tiers;

@@ -1,13 +1,13 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Process;
 using FlyMQ.Security.Audit.Reading;
-using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 

@@ -1,7 +1,7 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;

@@ -1,14 +1,16 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Security.Audit;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Letters;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Admin.Routes;
 

@@ -1,9 +1,9 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Partitions.Sharing;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 

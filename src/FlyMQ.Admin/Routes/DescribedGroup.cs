@@ -1,4 +1,4 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;

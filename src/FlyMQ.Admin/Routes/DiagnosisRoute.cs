@@ -1,9 +1,8 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;

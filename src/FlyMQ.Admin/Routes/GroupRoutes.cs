@@ -1,8 +1,8 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Mirroring;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

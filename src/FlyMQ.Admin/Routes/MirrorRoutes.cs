@@ -1,18 +1,20 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Mirrors;
-using FlyMQ.Admin.Mirrors.Schemas;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Mirroring;
-using FlyMQ.Client.Admin;
+using FlyMQ.Base.Text;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Mirrors;
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
+using FlyMQ.Mirroring.Schemas;
+using FlyMQ.Mirroring.Source;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Audit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
-using CreateMirror = FlyMQ.Client.Admin.CreateMirror;
+using CreateMirror = FlyMQ.Admin.Contracts.CreateMirror;
 using CreateMirrorCommand = FlyMQ.Metadata.Mirrors.CreateMirror;
 
 namespace FlyMQ.Admin.Routes;

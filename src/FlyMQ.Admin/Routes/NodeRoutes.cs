@@ -1,8 +1,8 @@
 using System.Globalization;
 using FlyMQ.Admin.Balancing;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

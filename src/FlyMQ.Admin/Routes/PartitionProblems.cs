@@ -1,4 +1,4 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Admin.Routes;

@@ -1,7 +1,7 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Admin.Routes;

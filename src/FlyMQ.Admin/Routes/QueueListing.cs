@@ -1,7 +1,7 @@
 using System.Globalization;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
+using FlyMQ.ShareGroups.Reports;
 
 namespace FlyMQ.Admin.Routes;
 

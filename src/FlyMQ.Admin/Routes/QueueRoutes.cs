@@ -1,11 +1,11 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Reports;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 

@@ -2,9 +2,9 @@ using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Reports;
 
 namespace FlyMQ.Admin.Routes;
 

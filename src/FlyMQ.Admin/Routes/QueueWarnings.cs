@@ -1,11 +1,11 @@
 using System.Globalization;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.ShareGroups.Letters;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Routes;

@@ -1,6 +1,6 @@
 using FlyMQ.Admin.Browsing;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

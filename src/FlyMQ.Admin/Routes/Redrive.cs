@@ -1,15 +1,15 @@
 using FlyMQ.Admin.Browsing;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Security.Audit;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Admin.Routes;
 

@@ -1,9 +1,9 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Admin.Diagnosis.Phrases;
 
 namespace FlyMQ.Admin.Routes;

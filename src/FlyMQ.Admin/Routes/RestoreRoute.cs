@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Tiering;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

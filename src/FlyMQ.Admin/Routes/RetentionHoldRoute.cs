@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Security.Audit;

@@ -1,8 +1,10 @@
-using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Registry;
+using FlyMQ.Registry.Routes;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Reading;
 using Microsoft.AspNetCore.Builder;

@@ -1,6 +1,6 @@
 using System.Text;
-using FlyMQ.Admin.Registry;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Reading;
 

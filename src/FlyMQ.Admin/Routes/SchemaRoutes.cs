@@ -1,9 +1,10 @@
 using System.Globalization;
-using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Schemas;
+using FlyMQ.Registry;
+using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

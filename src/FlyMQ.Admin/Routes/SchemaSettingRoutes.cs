@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
-using FlyMQ.Admin.Registry;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
+using FlyMQ.Registry;
 using FlyMQ.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
-using static FlyMQ.Admin.Registry.RegistrySettings;
+using static FlyMQ.Registry.RegistrySettings;
 
 namespace FlyMQ.Admin.Routes;
 

@@ -1,8 +1,8 @@
 using FlyMQ.Admin.Browsing;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;

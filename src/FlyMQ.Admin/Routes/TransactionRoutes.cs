@@ -1,7 +1,7 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

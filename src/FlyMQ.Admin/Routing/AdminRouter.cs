@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using FlyMQ.Admin.Http;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
-using FlyMQ.Admin.Registry;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Client.Admin;
+using FlyMQ.Http;
+using FlyMQ.Registry;
 using FlyMQ.Schemas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -18,7 +18,7 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 namespace FlyMQ.Admin.Routing;
 
 /// <summary>Finds the route of a request whose user is known, and holds the request to what the route declares.</summary>
-internal sealed class AdminRouter : IDisposable
+public sealed class AdminRouter : IDisposable
 {
     private const int MaxLargeBodyBytes = 16 << 20;
 

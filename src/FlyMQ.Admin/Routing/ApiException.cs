@@ -1,6 +1,6 @@
-using FlyMQ.Admin.Http;
-using FlyMQ.Admin.Registry;
+using FlyMQ.Http;
 using FlyMQ.Protocol;
+using FlyMQ.Registry;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace FlyMQ.Admin.Routing;

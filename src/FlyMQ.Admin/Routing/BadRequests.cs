@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using FlyMQ.Admin.Http;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using FlyMQ.Admin.Nodes;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;

@@ -1,12 +1,12 @@
-using FlyMQ.Admin.Http;
+using FlyMQ.Http;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Admin.Trails;
 
 /// <summary>Reads the trails of all nodes for a client of this node. Each request has connections of its own.</summary>
-internal sealed class ClusterTrails(
+public sealed class ClusterTrails(
     int nodeId,
     INodeNetwork nodes,
     IMetadataQuorum metadata,

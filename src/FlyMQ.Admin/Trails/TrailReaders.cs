@@ -1,4 +1,4 @@
-using FlyMQ.Admin.Http;
+using FlyMQ.Http;
 using FlyMQ.Security.Audit;
 using Microsoft.AspNetCore.Http;
 
@@ -9,7 +9,7 @@ namespace FlyMQ.Admin.Trails;
 /// much is read.
 /// </summary>
 /// <param name="trail">Null if the broker keeps none.</param>
-internal sealed class TrailReaders(AuditTrail? trail)
+public sealed class TrailReaders(AuditTrail? trail)
 {
     /// <summary>An answer has the events from before its request, unless the disk takes longer than this to write them.</summary>
     private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(5);
@@ -33,7 +33,7 @@ internal sealed class TrailReaders(AuditTrail? trail)
 }
 
 /// <summary>A place among those that read. Used by one thread.</summary>
-internal sealed class ReadingTurn : IDisposable
+public sealed class ReadingTurn : IDisposable
 {
     private readonly SemaphoreSlim _places;
     private readonly CancellationToken _gone;

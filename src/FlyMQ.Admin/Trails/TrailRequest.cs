@@ -3,7 +3,7 @@ using FlyMQ.Security.Audit.Reading;
 namespace FlyMQ.Admin.Trails;
 
 /// <summary>What a node asks of another node's trail. The answer is an <see cref="AuditPage"/>.</summary>
-internal sealed record TrailRequest(
+public sealed record TrailRequest(
     TrailRequestKind Kind,
     AuditQuery Query,
     int Limit = 0,
@@ -58,7 +58,7 @@ internal sealed record TrailRequest(
     }
 }
 
-internal enum TrailRequestKind : byte
+public enum TrailRequestKind : byte
 {
     Page = 0,
 

@@ -1,13 +1,13 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using FlyMQ.Files;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Base.Files;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Admin.Trails;
 
 /// <summary>Lets other nodes read this node's trail. They have checked their client's rights.</summary>
-internal sealed class TrailServer(IFiles files, string folder, TrailReaders readers)
+public sealed class TrailServer(IFiles files, string folder, TrailReaders readers)
 {
     private const int ExportBytes = 256 << 10;
 

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Auditing;
 /// <summary>
 /// Makes administrative changes to the cluster. Each change is committed, then recorded in the audit trail. Only then may its handler acknowledge it.
 /// </summary>
-internal sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit)
+public sealed class AuditedChanges(IMetadataQuorum metadata, IAuditTrail audit)
 {
     /// <summary>Commits a command and records what it did. Cancellation abandons the wait, never the change or its record.</summary>
     /// <param name="command">The command.</param>

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -6,7 +7,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Auditing;
 
 /// <summary>The audit trail's events about configurations.</summary>
-internal static class ConfigAuditEvents
+public static class ConfigAuditEvents
 {
     private const string Hidden = "********";
 
@@ -43,6 +44,6 @@ internal static class ConfigAuditEvents
         from key in before.Keys.Union(after.Keys).Union(named).Order(StringComparer.Ordinal)
         let old = before.GetValueOrDefault(key)
         let now = after.GetValueOrDefault(key)
-        where (old != now || named.Contains(key)) && key is not (ShareConfigs.DeadLetterUser or Mirroring.MirroredGroupKeys.Key)
+        where (old != now || named.Contains(key)) && key is not (ShareConfigs.DeadLetterUser or MirroredGroupKeys.Key)
         select ConfigTable.Of(type)?.Find(key) is { Sensitive: true } ? new AuditChange(key, old is null ? null : Hidden, now is null ? null : Hidden) : new AuditChange(key, old, now);
 }

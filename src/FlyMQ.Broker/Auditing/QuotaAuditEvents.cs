@@ -6,7 +6,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Auditing;
 
 /// <summary>The audit trail's events about quotas. They count as changes of the users that they limit.</summary>
-internal static class QuotaAuditEvents
+public static class QuotaAuditEvents
 {
     public static AuditEvent Altered(ClusterImage image, QuotaChange change, AuditOrigin by)
     {

@@ -8,7 +8,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Auditing;
 
 /// <summary>The audit trail's events about topics.</summary>
-internal static class TopicAuditEvents
+public static class TopicAuditEvents
 {
     public static AuditEvent Created(NewTopic topic, AuditOrigin by) => new(AuditType.TopicCreate, by, ResourceOf(topic.Name), "Create")
     {

@@ -6,7 +6,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Auditing;
 
 /// <summary>The audit trail's events about users. They tell which credential was changed, and nothing of the password.</summary>
-internal static class UserAuditEvents
+public static class UserAuditEvents
 {
     private const string Before = "a password", After = "a new password";
 

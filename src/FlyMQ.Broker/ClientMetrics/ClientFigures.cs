@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>One client and its last metrics.</summary>
 /// <param name="GroupId">The group it says it is a member of; empty for none.</param>

@@ -1,8 +1,8 @@
 using System.Globalization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>The identity of a client that pushes metrics, as of its first request.</summary>
 /// <param name="InstanceId">One life of one client (KIP-714).</param>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.ClientMetrics;

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.ClientMetrics;

@@ -1,14 +1,14 @@
-using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.ClientMetrics.Otlp;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Telemetry;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 using Microsoft.Extensions.Logging;
 
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>
 /// Clients' own metrics (KIP-714): who is asked for what, what they said last, and what is passed on. One lock over all clients, held for memory only: a client comes

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>Sends clients' metrics on to another system. Thread-safe.</summary>
 public interface IClientMetricsForwarder

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.ClientMetrics;
 

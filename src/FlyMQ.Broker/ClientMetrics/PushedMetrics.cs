@@ -1,5 +1,4 @@
 using System.Text;
-using FlyMQ.Broker.Telemetry;
 
 namespace FlyMQ.Broker.ClientMetrics;
 

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>The attributes that distinguish the series of one client. An attribute that a metric lacks is empty.</summary>
 /// <param name="Metric">As the client calls it: <c>org.apache.kafka.producer.record.send.total</c>.</param>

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>Counts pushes and their failures since the start. Counted under the lock of <see cref="ClientTelemetry"/>.</summary>
 public sealed record TelemetryCounters

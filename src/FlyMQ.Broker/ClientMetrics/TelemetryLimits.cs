@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.ClientMetrics;
 
 /// <summary>The limits of clients' own metrics. Metrics beyond a limit are counted and left out, so that names which a client makes up cost no memory.</summary>
 public sealed record TelemetryLimits

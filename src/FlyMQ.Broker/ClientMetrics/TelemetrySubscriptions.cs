@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Base.Text;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Metadata.Patterns;
 
 namespace FlyMQ.Broker.ClientMetrics;
 

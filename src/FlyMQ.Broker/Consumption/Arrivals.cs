@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Consumption;
 /// It writes them to a file once a minute while records come, and at the end.
 /// </summary>
 /// <remarks>Only that task changes the histories, under the lock. Scrapes read them under the lock.</remarks>
-internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, IFiles files, string dataDir, TimeProvider time, LagEvents events) : IAsyncDisposable
+public sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, IFiles files, string dataDir, TimeProvider time, LagEvents events) : IAsyncDisposable
 {
     public static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1), SaveInterval = TimeSpan.FromMinutes(1);
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Limits;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Consumption;
@@ -7,7 +8,7 @@ namespace FlyMQ.Broker.Consumption;
 /// (<c>auto.offset.reset</c>). An offset stays when the members leave, until the group or the topic is gone. Safe to call from any thread.
 /// </summary>
 /// <param name="max">How many offsets are remembered. A group, and each of its topics, takes the memory of <see cref="OffsetsOfTable"/> further ones.</param>
-internal sealed class FetchStarts(int max = WorkLimits.MaxFirstOffsets)
+public sealed class FetchStarts(int max = WorkLimits.MaxFirstOffsets)
 {
     public const int OffsetsOfTable = 4;
 

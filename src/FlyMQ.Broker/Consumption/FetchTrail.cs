@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Consumption;
 /// The fetches of one group in one partition, across its generations. Times are timestamps. Fetches write it without a
 /// lock: one member reads a partition at a time, and a diagnosis can bear figures of two neighbouring fetches.
 /// </summary>
-internal sealed class FetchTrail
+public sealed class FetchTrail
 {
     private long _deliveredUpTo = -1;
     private long _deliveredFrom = -1;

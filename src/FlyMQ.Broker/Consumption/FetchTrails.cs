@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Limits;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Consumption;
@@ -7,7 +8,7 @@ namespace FlyMQ.Broker.Consumption;
 /// the topic is gone. Safe to call from any thread.
 /// </summary>
 /// <param name="firstOffsets">The limit of <see cref="FetchStarts"/>. There is a trail for every eighth of those.</param>
-internal sealed class FetchTrails(int firstOffsets = WorkLimits.MaxFirstOffsets)
+public sealed class FetchTrails(int firstOffsets = WorkLimits.MaxFirstOffsets)
 {
     /// <summary>A group, and each of its topics, takes the memory of so many trails.</summary>
     private const int TrailsOfTable = 2;

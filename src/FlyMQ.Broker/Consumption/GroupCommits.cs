@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Consumption;
 /// that is created again starts at zero; a group's numbers leave with it. Safe to call from any thread.
 /// </summary>
 /// <param name="max">How many pairs of a group and a topic are told apart. A group's commits of further topics are counted together, under the empty id.</param>
-internal sealed class GroupCommits(int max)
+public sealed class GroupCommits(int max)
 {
     private readonly Lock _gate = new();
     private readonly GroupTopicTable<StrongBox<long>> _commits = new();

@@ -1,6 +1,6 @@
 using FlyMQ.Partitions;
 
-namespace FlyMQ.Broker;
+namespace FlyMQ.Broker.Consumption;
 
 /// <summary>Names that stand in the place of a group's.</summary>
 public static class GroupLabels

@@ -1,6 +1,4 @@
-using FlyMQ.Broker.Consumption;
-
-namespace FlyMQ.Broker.Lag;
+namespace FlyMQ.Broker.Consumption;
 
 /// <param name="Group">The group's id; <see cref="GroupLabels.Other"/> for all groups that are counted together.</param>
 /// <param name="Partitions">The partitions of this node for which the group has committed an offset, and others in which it has records to read (<see cref="GroupPlaces"/>).</param>

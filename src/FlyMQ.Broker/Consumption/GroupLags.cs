@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Metadata;
@@ -19,7 +19,7 @@ namespace FlyMQ.Broker.Consumption;
 /// Records below the high watermark never change, so an answer never becomes wrong. It is kept while the group lags there and the group, the topic's id and the partition
 /// exist. The lock is held for work in memory.
 /// </remarks>
-internal sealed class GroupLags : IAsyncDisposable
+public sealed class GroupLags : IAsyncDisposable
 {
     /// <summary>How long it is waited for files. From the page cache thousands of look-ups are done in that time.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(50);

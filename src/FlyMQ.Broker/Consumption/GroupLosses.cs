@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Consumption;
 /// topic's with the topic. Safe to call from any thread.
 /// </summary>
 /// <param name="max">How many partitions of groups are told apart. Losses in others are counted together, by group, under the default id.</param>
-internal sealed class GroupLosses(int max)
+public sealed class GroupLosses(int max)
 {
     private readonly Lock _gate = new();
     private readonly GroupTopicTable<Dictionary<int, long>> _lost = new();

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Consumption;
 /// that its metrics leave with it.
 /// </summary>
 /// <param name="traffic">Counts the records that are fetched, by topic and group.</param>
-internal sealed class GroupMetrics(TopicTraffics traffic) : IGroupListener
+public sealed class GroupMetrics(TopicTraffics traffic) : IGroupListener
 {
     public MeasuredGroups Measured { get; } = new(traffic.Limits.MaxGroups);
 

@@ -5,14 +5,14 @@ namespace FlyMQ.Broker.Consumption;
 /// </summary>
 /// <param name="Partitions">Those that the node leads.</param>
 /// <param name="Fetches">Also of partitions that it follows, because a consumer may fetch from a follower.</param>
-internal sealed record GroupReading(IReadOnlyList<PartitionReading> Partitions, IReadOnlyList<FetchReading> Fetches);
+public sealed record GroupReading(IReadOnlyList<PartitionReading> Partitions, IReadOnlyList<FetchReading> Fetches);
 
 /// <summary>A group's place in a partition, as the leader sees it.</summary>
 /// <param name="End">The high watermark.</param>
 /// <param name="Next">The first record that the group has not committed.</param>
 /// <param name="Records">The lag.</param>
 /// <param name="WaitSeconds">The time since <paramref name="Next"/> arrived; 0 without a lag.</param>
-internal sealed record PartitionReading(
+public sealed record PartitionReading(
     string Topic,
     int Partition,
     long Start,
@@ -56,12 +56,12 @@ internal sealed record PartitionReading(
 }
 
 /// <summary>Records per second, since the group's members last changed, and over five minutes at most.</summary>
-internal sealed record ReadingRates(double Seconds, double Arriving, double Read);
+public sealed record ReadingRates(double Seconds, double Arriving, double Read);
 
 /// <summary>The fetches of a group in a partition, on one node.</summary>
 /// <param name="IdleSeconds">The time since the last fetch has ended at the latest.</param>
 /// <param name="Position">The offset that the next fetch will ask for.</param>
-internal sealed record FetchReading(string Topic, int Partition, double IdleSeconds, long Position, bool ReadsCommitted)
+public sealed record FetchReading(string Topic, int Partition, double IdleSeconds, long Position, bool ReadsCommitted)
 {
     /// <summary>The first offset of the first delivery after a pause.</summary>
     public long ResumedOffset { get; init; }
@@ -74,13 +74,13 @@ internal sealed record FetchReading(string Topic, int Partition, double IdleSeco
 }
 
 /// <summary>A record that was delivered more than once, because the group went back to it.</summary>
-internal sealed record RepeatedRecord(long Offset, int Deliveries, double FirstSeconds, double LastSeconds);
+public sealed record RepeatedRecord(long Offset, int Deliveries, double FirstSeconds, double LastSeconds);
 
 /// <summary>The last pause that a quota gave to a member's connection.</summary>
 /// <param name="Key">For example <c>consumer_byte_rate</c>.</param>
 /// <param name="User">Of the quota's entity: empty for the default, null if it has none. So is <paramref name="ClientId"/>.</param>
 /// <param name="EndedSeconds">The time since the pause ended; 0 while it lasts.</param>
-internal sealed record QuotaHold(
+public sealed record QuotaHold(
     string Key,
     double Limit,
     string? User,

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Consumption;
 
 /// <summary>Tells whose a fetch is. A fetch does not say for which group it reads, so this is a conclusion, and none is drawn where there could be two.</summary>
-internal interface IConsumptionAttribution
+public interface IConsumptionAttribution
 {
     /// <param name="topic">By name.</param>
     /// <param name="partition">That is fetched from.</param>
@@ -23,7 +23,7 @@ internal interface IConsumptionAttribution
 /// Under which name the one group is counted that has given the partition to a member of that client id and host; null when there is none, or more than one.
 /// </param>
 /// <param name="Reason">Why there is none.</param>
-internal readonly record struct FetchOwner(string? Group, UnattributedReason Reason)
+public readonly record struct FetchOwner(string? Group, UnattributedReason Reason)
 {
     public static FetchOwner To(string group) => new(group, default);
 

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Lag;
+namespace FlyMQ.Broker.Consumption;
 
 /// <summary>The lag of groups at one moment.</summary>
 /// <param name="Groups">Groups with series of their own, in the order of those that were asked for. The last entry is for all others together, if there are any.</param>

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Consumption;
 /// Counts the records that are deleted before groups have read them. A task looks at all groups as soon as a partition has lost records: a consumer that finds its next record gone soon commits
 /// a later one, and then nothing would show the loss.
 /// </summary>
-internal sealed class LostRecords : IAsyncDisposable
+public sealed class LostRecords : IAsyncDisposable
 {
     /// <summary>The task rests this many times as long as it took to look, because a client may delete records all the time.</summary>
     private const int RestFactor = 10;

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Consumption;
 /// counters for life: a counter that changed its label would look like a restart. Safe to call from any thread.
 /// </summary>
 /// <param name="max">How many groups are counted by themselves.</param>
-internal sealed class MeasuredGroups(int max)
+public sealed class MeasuredGroups(int max)
 {
     private readonly Lock _coming = new();
     private readonly ConcurrentDictionary<string, GroupCounters> _byName = new(StringComparer.Ordinal);

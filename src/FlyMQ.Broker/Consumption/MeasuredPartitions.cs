@@ -5,7 +5,7 @@ namespace FlyMQ.Broker.Consumption;
 /// <summary>
 /// Says which node exports a partition's records, offsets and lags, so that a sum over nodes is right.
 /// </summary>
-internal static class MeasuredPartitions
+public static class MeasuredPartitions
 {
     extension(Partition partition)
     {

@@ -1,6 +1,6 @@
 using FlyMQ.Partitions;
 
-namespace FlyMQ.Broker.Lag;
+namespace FlyMQ.Broker.Consumption;
 
 /// <summary>The lag of a group in one partition. There may be millions, so a missing value is a number and takes no room of its own.</summary>
 /// <param name="records">Negative where the committed offset lies beyond the end, by so many records.</param>

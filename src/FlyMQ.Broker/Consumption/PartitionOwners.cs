@@ -10,7 +10,7 @@ namespace FlyMQ.Broker.Consumption;
 /// Which members of which groups read a partition, as the last completed generation of each group has it. Changed by the groups' shards when a group's record is
 /// applied, under a lock; looked up by fetches, without one and without allocation.
 /// </summary>
-internal sealed class PartitionOwners : IConsumptionAttribution
+public sealed class PartitionOwners : IConsumptionAttribution
 {
     /// <summary>The most owners of a partition that are told apart. Each change copies them.</summary>
     private const int MaxOwners = 1000;

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Lag;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
@@ -11,7 +10,7 @@ namespace FlyMQ.Broker.Consumption;
 /// out delayed and dead jobs, so it cannot tell.
 /// </summary>
 /// <param name="lags">One that nobody else asks. It remembers where the first jobs lie.</param>
-internal sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsyncDisposable
+public sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsyncDisposable
 {
     /// <summary>One for each share group and topic of which this node leads a partition.</summary>
     /// <param name="others">The counters of the groups that are counted together.</param>
@@ -87,4 +86,4 @@ internal sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsy
 
 /// <param name="HeadroomSeconds">The time until retention may delete a job that is unfinished or dead. Null if it will not.</param>
 /// <param name="AgeSeconds">The time since that job arrived.</param>
-internal sealed record QueueRisk(string Group, string Topic, long Dead, double? HeadroomSeconds, double? AgeSeconds);
+public sealed record QueueRisk(string Group, string Topic, long Dead, double? HeadroomSeconds, double? AgeSeconds);

@@ -4,7 +4,7 @@ namespace FlyMQ.Broker.Consumption;
 /// How fast a group reads one partition, and how fast records arrive there. Both are measured between scrapes, over the last two and a half to five minutes. Records that were deleted unread
 /// are no progress.
 /// </summary>
-internal struct ReadingPace
+public struct ReadingPace
 {
     /// <summary>Consumers commit every five seconds by default. A shorter time may hold no commit. A lag younger than this only means that the next commit is due.</summary>
     public const double TwoCommitsSeconds = 10;

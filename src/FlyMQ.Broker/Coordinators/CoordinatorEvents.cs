@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Coordinators;
 
 /// <summary>Log lines of coordinators (ids 6000–6999).</summary>
-internal sealed partial class CoordinatorEvents(ILogger logger)
+public sealed partial class CoordinatorEvents(ILogger logger)
 {
     [LoggerMessage(6000, LogLevel.Debug, "Loaded {Entries} entries of {Topic}-{Partition} from {Records} records in {ElapsedMs} ms.")]
     public partial void Loaded(string topic, int partition, int entries, long records, long elapsedMs);

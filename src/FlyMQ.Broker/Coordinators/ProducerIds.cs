@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Coordinators;
 /// <remarks>
 /// Random bits follow the number from the block. Otherwise a client could write batches under the next ids, and the first batches of the producers that get them would count as duplicates.
 /// </remarks>
-internal sealed class ProducerIds(IMetadataQuorum metadata, int nodeId, Func<Guid> newId)
+public sealed class ProducerIds(IMetadataQuorum metadata, int nodeId, Func<Guid> newId)
 {
     /// <summary>A partition remembers 65,536 producers, which is a 256th of these. The other bits have room for 500 billion numbers.</summary>
     private const int RandomBits = 24;

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Coordinators;
 /// Answers that wait for a flush count as waiting for the log. An address gets no more once it holds as much as is free. Safe to use from any thread.
 /// </summary>
 /// <param name="limit">The most that one address holds. All together hold twice as much, besides those that hold little.</param>
-internal sealed class ShardBacklogMemory(long limit = 64 << 20)
+public sealed class ShardBacklogMemory(long limit = 64 << 20)
 {
     /// <summary>Ordinary commits are no larger. A quarter of the memory is for them alone, so that large requests do not keep them out.</summary>
     private const long SmallBytes = 64 << 10;

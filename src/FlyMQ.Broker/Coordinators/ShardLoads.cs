@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Coordinators;
 /// </summary>
 /// <param name="places">The number of shards that may load at a time; 2 at least.</param>
 /// <param name="memories">The kinds of memory that loads fill.</param>
-internal sealed class ShardLoads(int places, params GroupMemory[] memories)
+public sealed class ShardLoads(int places, params GroupMemory[] memories)
 {
     /// <summary>A log of this size loads in about a second.</summary>
     public const long LargeBytes = 32 << 20;
@@ -55,7 +55,7 @@ internal sealed class ShardLoads(int places, params GroupMemory[] memories)
     }
 
     /// <summary>The place of one load. Dispose it once, when the load has ended.</summary>
-    internal sealed class Place(ShardLoads loads, bool isLarge) : IDisposable
+    public sealed class Place(ShardLoads loads, bool isLarge) : IDisposable
     {
         private bool _hasOverdraft;
 

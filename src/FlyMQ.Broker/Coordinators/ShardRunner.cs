@@ -1,6 +1,6 @@
 using System.Threading.Channels;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Coordination;
-using FlyMQ.Files.Clocks;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -16,7 +16,7 @@ namespace FlyMQ.Broker.Coordinators;
 /// <remarks>
 /// A small request may append a record of megabytes. So requests that append wait while too much of the log is in memory alone. Heartbeats and whatever else only reads go on meanwhile.
 /// </remarks>
-internal sealed class ShardRunner<TShard> : IShardOwner
+public sealed class ShardRunner<TShard> : IShardOwner
     where TShard : class, ICoordinatorShard
 {
     private const int QueueLength = 10_000;

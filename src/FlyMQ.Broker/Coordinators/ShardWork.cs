@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Coordinators;
 /// <param name="Bytes">The memory that it takes while it waits for room.</param>
 /// <param name="Abandoned">Cancelled when nobody wants it done any more. If it waits for room then, it is not decided.</param>
 /// <param name="IsForAnswer">Whether the decision is of no use to a client that does not hear the answer. Then it is not made after the client has gone, whatever the request waits for.</param>
-internal readonly record struct ShardWork<TShard>(
+public readonly record struct ShardWork<TShard>(
     string? Entry, Action<TShard, Effects, ShardContext> Decide, Action<ErrorCode> Fail, bool MayAppend = true, long Bytes = 0, CancellationToken Abandoned = default, bool IsForAnswer = false)
 {
     /// <summary>The address whose time the request uses (<see cref="ShardTurns{TShard}"/>). Null for the broker's own work.</summary>

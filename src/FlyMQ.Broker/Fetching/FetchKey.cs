@@ -3,7 +3,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Broker.Fetching;
 
 /// <summary>A partition as a fetch names it: by topic id from version 13 on, by name before. The other of the two is empty.</summary>
-internal readonly record struct FetchKey(Guid TopicId, string Topic, int Partition)
+public readonly record struct FetchKey(Guid TopicId, string Topic, int Partition)
 {
     /// <summary>What the partition counts towards the limits of sessions and waiting fetches. It is 1, or more if the name is too long for any topic.</summary>
     public int Weight => 1 + WeightOf(Topic);

@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;

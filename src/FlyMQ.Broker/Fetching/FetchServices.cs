@@ -4,7 +4,7 @@ using FlyMQ.Broker.Topics;
 namespace FlyMQ.Broker.Fetching;
 
 /// <summary>The parts of the broker that every fetch works with.</summary>
-internal sealed record FetchServices(
+public sealed record FetchServices(
     PartitionLookup Lookup, IConsumptionAttribution Attribution, FetchLimits Limits, WaitingPartitions Waiting, TimeProvider Time)
 {
     /// <summary>The partitions of fetches that wait for the disk. They have places of their own, so that fetches which wait for days keep nobody from reading.</summary>

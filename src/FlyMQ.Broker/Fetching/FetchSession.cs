@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Fetching;
 /// The partitions that one consumer fetches, remembered between its requests so that they name only changes (KIP-227). Used by the requests of one
 /// connection, one after the other, under the session's own lock.
 /// </summary>
-internal sealed class FetchSession(bool usesTopicIds)
+public sealed class FetchSession(bool usesTopicIds)
 {
     private readonly LinkedList<SessionPartition> _order = new();
     private readonly Dictionary<FetchKey, LinkedListNode<SessionPartition>> _partitions = [];
@@ -97,7 +97,7 @@ internal sealed class FetchSession(bool usesTopicIds)
 }
 
 /// <summary>One partition of a session: the client's last request for it, and the last answer.</summary>
-internal sealed class SessionPartition(FetchKey key)
+public sealed class SessionPartition(FetchKey key)
 {
     public FetchKey Key => key;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Limits;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 
@@ -7,7 +8,7 @@ namespace FlyMQ.Broker.Fetching;
 /// The fetch sessions of this node (KIP-227). If there are too many sessions, or too many partitions in them, a new session replaces the one that has been unused for
 /// longest, but only after two minutes without use. Otherwise the client works without a session. Safe to call from any thread.
 /// </summary>
-internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random ids)
+public sealed class FetchSessions(int maxSessions, TimeProvider time, Random ids)
 {
     private const int FinalEpoch = -1, InitialEpoch = 0;
 
@@ -214,7 +215,7 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Random i
 /// <param name="Session">Null when the client has no session.</param>
 /// <param name="IsIncremental">The answer has only partitions that have changed.</param>
 /// <param name="Partitions">In the order in which to serve them.</param>
-internal readonly record struct FetchContext(
+public readonly record struct FetchContext(
     ErrorCode Error, FetchSession? Session, bool IsIncremental, IReadOnlyList<(FetchKey Key, FetchRequest.FetchPartition Request)> Partitions)
 {
     /// <summary>The session is large, and <see cref="Partitions"/> is empty until the fetch has its turn.</summary>

@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol.Messages.Data;
 
 namespace FlyMQ.Broker.Fetching;

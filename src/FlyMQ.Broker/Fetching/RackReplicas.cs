@@ -6,10 +6,10 @@ namespace FlyMQ.Broker.Fetching;
 
 /// <summary>A consumer's rack, in which the cluster has a node.</summary>
 /// <param name="IsHere">This node is in it.</param>
-internal readonly record struct ClientRack(string Name, bool IsHere);
+public readonly record struct ClientRack(string Name, bool IsHere);
 
 /// <summary>Finds the replica in a consumer's rack (KIP-392). Any thread.</summary>
-internal sealed class RackReplicas(int nodeId, IMetadataQuorum metadata)
+public sealed class RackReplicas(int nodeId, IMetadataQuorum metadata)
 {
     /// <returns>Null if the consumer fetches from leaders only.</returns>
     public ClientRack? RackOf(string rackId)

@@ -14,7 +14,7 @@ namespace FlyMQ.Broker.Fetching;
 /// </remarks>
 /// <param name="max">The most partitions of each of the two kinds.</param>
 /// <param name="memory">Is told what the partitions take.</param>
-internal sealed class WaitingPartitions(int max, ConnectionMemory memory)
+public sealed class WaitingPartitions(int max, ConnectionMemory memory)
 {
     /// <summary>About the memory of a partition in a waiting fetch.</summary>
     private const int BytesOfPartition = 400;
@@ -50,7 +50,7 @@ internal sealed class WaitingPartitions(int max, ConnectionMemory memory)
     }
 
     /// <summary>The places of one waiting fetch. Dispose it once.</summary>
-    internal sealed class Wait(ConnectionMemory memory, Places? places, IPAddress client, int partitions) : IDisposable
+    public sealed class Wait(ConnectionMemory memory, Places? places, IPAddress client, int partitions) : IDisposable
     {
         /// <summary>False when the clients of the same address hold more places than are free.</summary>
         public bool MayGoOn => places?.MayKeep(client) ?? true;
@@ -62,7 +62,7 @@ internal sealed class WaitingPartitions(int max, ConnectionMemory memory)
         }
     }
 
-    internal sealed class Places(int max)
+    public sealed class Places(int max)
     {
         private readonly Lock _lock = new();
         private readonly Dictionary<IPAddress, int> _taken = [];

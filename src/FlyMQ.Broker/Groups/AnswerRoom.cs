@@ -1,6 +1,6 @@
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Groups;
 
@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Groups;
 /// <param name="shared">The memory of all unfinished answers. The answers of one address leave room for others.</param>
 /// <param name="reserve">Further memory for answers of ordinary size. A lag monitor can fill the shared memory with one answer, and consumers still need their offsets then.</param>
 /// <param name="maxBytes">Only the first part of an answer may pass this size. So no part is refused for its size alone.</param>
-internal sealed class AnswerRoom(MemoryBudget shared, MemoryBudget reserve, long maxBytes, ClientInfo client, CoordinatorEvents events) : IDisposable
+public sealed class AnswerRoom(MemoryBudget shared, MemoryBudget reserve, long maxBytes, ClientInfo client, CoordinatorEvents events) : IDisposable
 {
     /// <summary>An answer up to this size is never refused. Each connection has one at most.</summary>
     private const int FreeBytes = 8 << 10;

@@ -1,16 +1,16 @@
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
-namespace FlyMQ.Broker.Coordinators;
+namespace FlyMQ.Broker.Groups;
 
 // The groups' part in transactions. Their offsets and markers pass through the shard, so that it applies them in the
 // order of its log.
-internal sealed partial class GroupCoordinator
+public sealed partial class GroupCoordinator
 {
     public ImageTopics Topics => _topics;
 

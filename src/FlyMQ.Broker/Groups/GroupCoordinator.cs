@@ -1,8 +1,7 @@
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Topics;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
@@ -12,10 +11,12 @@ using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace FlyMQ.Broker.Coordinators;
+namespace FlyMQ.Broker.Groups;
 
 /// <summary>The options of the coordinator itself, and those of its groups.</summary>
 public sealed record CoordinatorOptions
@@ -32,7 +33,7 @@ public sealed record CoordinatorOptions
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
     /// <summary>The memory for the unfinished records of share groups, in the partitions that this node leads.</summary>
-    internal long ShareWindowBytes => OffsetMemoryBytes / 4;
+    public long ShareWindowBytes => OffsetMemoryBytes / 4;
 
     public TransactionOptions Transactions { get; init; } = new();
 
@@ -45,7 +46,7 @@ public sealed record CoordinatorOptions
 /// The groups that this node coordinates: one shard for each partition of <c>__consumer_offsets</c> that it leads; a group belongs to the partition that its id
 /// hashes to, as in Kafka.
 /// </summary>
-internal sealed partial class GroupCoordinator : IAsyncDisposable
+public sealed partial class GroupCoordinator : IAsyncDisposable
 {
     /// <summary>The most groups that a shard decides on at once. Other requests wait for some milliseconds meanwhile.</summary>
     private const int AskedTogether = 5000;
@@ -100,10 +101,10 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     public int NodeId { get; init; }
 
     /// <summary>Hears of a share group and a partition with unwritten dead letters, on a shard's thread.</summary>
-    public Action<string, Records.TopicIdPartition>? LettersAwaited { get; set; }
+    public Action<string, TopicIdPartition>? LettersAwaited { get; set; }
 
     /// <summary>Hears of a share group whose assignment needs the bounds of some logs, on a shard's thread.</summary>
-    public Action<string, List<Records.TopicIdPartition>>? BoundsAwaited { get; set; }
+    public Action<string, List<TopicIdPartition>>? BoundsAwaited { get; set; }
 
     /// <summary>The settings of consumer groups that have none of their own.</summary>
     public ConsumerGroupOptions ConsumerOptions => _options.Groups.Consumer;
@@ -119,7 +120,7 @@ internal sealed partial class GroupCoordinator : IAsyncDisposable
     /// <summary>The configuration key of a limit on the groups' memory that is nearly reached; null if there is none. No lock.</summary>
     public string? NearlyFullMemory => _offsets.IsNearlyFull ? OffsetMemoryKey : _members.IsNearlyFull ? MemberMemoryKey : null;
 
-    /// <summary>Called by <see cref="Topics.LocalPartitions"/>: this node leads a partition under a new epoch, or no longer.</summary>
+    /// <summary>Called by <see cref="LocalPartitions"/>: this node leads a partition under a new epoch, or no longer.</summary>
     public void OnLeadershipChanged(Partition partition, bool leads) =>
         _shards.OnLeadershipChanged(partition, leads, NewRunner);
 

@@ -5,7 +5,7 @@ using FlyMQ.Metadata;
 namespace FlyMQ.Broker.Groups;
 
 /// <summary>The topics of the newest image, as coordinators ask for them. Safe to use from any thread.</summary>
-internal sealed class ImageTopics(IMetadataQuorum metadata) : ITopicLookup
+public sealed class ImageTopics(IMetadataQuorum metadata) : ITopicLookup
 {
     private volatile Hashed? _last;
 

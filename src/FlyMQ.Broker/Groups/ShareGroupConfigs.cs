@@ -6,7 +6,7 @@ using FlyMQ.Metadata.Configs;
 namespace FlyMQ.Broker.Groups;
 
 /// <summary>Finds the settings of one share group: its own keys, then the broker's. Pure.</summary>
-internal static class ShareGroupConfigs
+public static class ShareGroupConfigs
 {
     /// <remarks>A group's value may be from before the broker's limits changed, so it is held to them.</remarks>
     public static ShareGroupOptions OptionsOf(string groupId, ShareGroupOptions broker, ClusterImage image)

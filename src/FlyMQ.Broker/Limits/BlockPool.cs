@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Limits;
 /// The memory that connections receive into and send from: blocks of 64 KiB. Kestrel's own of 4 KiB cost a large request most of its rate, for every
 /// receive is limited to one block. While connections are short of memory they get small ones all the same: a client can hold a block with a single byte.
 /// </summary>
-internal sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
+public sealed class BlockPool(ConnectionMemory memory) : MemoryPool<byte>
 {
     public const int BlockBytes = 64 * 1024;
 

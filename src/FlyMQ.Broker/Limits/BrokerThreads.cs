@@ -1,7 +1,9 @@
+using FlyMQ.Base.Threads;
+
 namespace FlyMQ.Broker.Limits;
 
 /// <summary>The threads on which a broker does the long work of its clients.</summary>
-internal sealed class BrokerThreads
+public sealed class BrokerThreads
 {
     private BrokerThreads(WorkThreads readers, ThreadShares readerShares, WorkThreads heavy) =>
         (FileReaders, ReaderShares, Heavy) = (readers, readerShares, heavy);

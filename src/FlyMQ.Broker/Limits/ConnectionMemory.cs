@@ -1,6 +1,3 @@
-using FlyMQ.Broker.Guarding;
-using FlyMQ.Broker.Network;
-
 namespace FlyMQ.Broker.Limits;
 
 /// <summary>
@@ -12,7 +9,7 @@ namespace FlyMQ.Broker.Limits;
 /// Clients that hold blocks without need are disconnected then, until there is memory again. When it is full, new connections are refused.
 /// <para>Large requests and responses are not counted, because they have a limit of their own.</para>
 /// </remarks>
-internal sealed class ConnectionMemory(long limit, RequestMemory requests, WorkLimits? work = null)
+public sealed class ConnectionMemory(long limit, RequestMemory requests, WorkLimits? work = null)
 {
     /// <summary>About what a connection takes while its client does nothing.</summary>
     public const int BytesOfConnection = 16 << 10;

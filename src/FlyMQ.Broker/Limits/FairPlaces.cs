@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Base.Limits;
 
 namespace FlyMQ.Broker.Limits;
 
@@ -6,7 +7,7 @@ namespace FlyMQ.Broker.Limits;
 /// Places for work of one kind. Addresses take turns when clients wait: whoever opens a thousand connections from one machine holds up its own requests, and each of the others waits for one of them.
 /// Requests of one address are in order. Safe to call from any thread.
 /// </summary>
-internal sealed class FairPlaces(int places)
+public sealed class FairPlaces(int places)
 {
     private readonly Lock _lock = new();
     private readonly FairQueue<IPAddress, TaskCompletionSource> _waiting = new();

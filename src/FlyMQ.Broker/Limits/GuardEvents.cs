@@ -1,5 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Guarding;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Limits;

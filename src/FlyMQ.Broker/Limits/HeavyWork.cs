@@ -1,5 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Guarding;
 
 namespace FlyMQ.Broker.Limits;
 
@@ -7,7 +6,7 @@ namespace FlyMQ.Broker.Limits;
 /// Limits how many small requests with long work run at once: reading records that become gigabytes when they are decompressed, searching logs by time, and reading the metrics of
 /// clients. <see cref="WorkLimits.HeavyPlaces"/> leaves cores and memory to everybody else, however many clients ask for such work.
 /// </summary>
-internal sealed class HeavyWork(int places)
+public sealed class HeavyWork(int places)
 {
     private readonly SemaphoreSlim _places = new(places);
 

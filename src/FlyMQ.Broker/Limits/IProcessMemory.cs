@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Guarding;
+namespace FlyMQ.Broker.Limits;
 
 /// <summary>The memory of this process, as the system counts it. Safe to use from any thread.</summary>
 public interface IProcessMemory

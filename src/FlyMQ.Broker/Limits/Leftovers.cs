@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Limits;
 /// <param name="heapBytes">The size of the heap, garbage included.</param>
 /// <param name="allocatedBytes">The bytes that were allocated since the start.</param>
 /// <param name="collect">Collects the whole heap.</param>
-internal sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes, Action collect)
+public sealed class Leftovers(Func<long> heapBytes, Func<long> allocatedBytes, Action collect)
 {
     private const long MinBytes = 32L << 20;
 

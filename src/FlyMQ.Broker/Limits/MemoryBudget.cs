@@ -5,7 +5,7 @@ namespace FlyMQ.Broker.Limits;
 /// <summary>Limits the memory that requests of one kind hold while they wait for something else. Safe to call from any thread.</summary>
 /// <param name="limit">The bytes that all of them may hold.</param>
 /// <param name="takesLargerAlone">One request may hold more than that, if no other holds anything. If false, a holder may hold only as much as remains free afterwards.</param>
-internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
+public sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<object, long> _ofHolder = [];
@@ -55,7 +55,7 @@ internal sealed class MemoryBudget(long limit, bool takesLargerAlone = true)
     }
 
     /// <summary>Disposing it twice is harmless.</summary>
-    internal sealed class Share(MemoryBudget budget, long bytes, object? holder) : IDisposable
+    public sealed class Share(MemoryBudget budget, long bytes, object? holder) : IDisposable
     {
         private long _bytes = bytes;
 

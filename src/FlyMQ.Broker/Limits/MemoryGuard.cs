@@ -1,8 +1,7 @@
-using FlyMQ.Broker.Limits;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace FlyMQ.Broker.Guarding;
+namespace FlyMQ.Broker.Limits;
 
 /// <summary>
 /// Keeps the process within its memory when clients reach many limits at once. Each limit fits the memory, but their sum does not. So the guard measures what the process really uses
@@ -121,15 +120,15 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
 
     /// <summary>Claims memory for work that is about to take it. Dispose the claim when the work is done, because measuring finds what it has left. Do not wait for a client with a claim.</summary>
     /// <returns>Null if the bytes do not fit now.</returns>
-    internal Claim? TryClaim(long bytes) => process is null || bytes == 0 ? Claim.Nothing : TryClaimFor(waiter: null, bytes);
+    public Claim? TryClaim(long bytes) => process is null || bytes == 0 ? Claim.Nothing : TryClaimFor(waiter: null, bytes);
 
     /// <summary>Waits until <see cref="TryClaim"/> succeeds. Memory is low meanwhile.</summary>
     /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
-    internal ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, TimeSpan.Zero, cancellation);
+    public ValueTask<Claim> ClaimAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, TimeSpan.Zero, cancellation);
 
     /// <summary>The same with half a second of patience, for work that holds others up while it waits.</summary>
     /// <exception cref="NoMemoryException">The bytes did not fit in time.</exception>
-    internal ValueTask<Claim> ClaimSoonAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, Patience - ShortPatience, cancellation);
+    public ValueTask<Claim> ClaimSoonAsync(long bytes, CancellationToken cancellation) => ClaimAsync(bytes, Patience - ShortPatience, cancellation);
 
     /// <inheritdoc cref="ClaimAsync(long, CancellationToken)"/>
     /// <param name="waited">The time that the request has waited in a line. It counts against the patience, so that the waits of a line do not add up.</param>
@@ -328,7 +327,7 @@ public sealed class MemoryGuard(long limit, IProcessMemory? process, TimeProvide
     }
 
     /// <summary>Memory that a piece of work may still take. Disposing it twice is harmless.</summary>
-    internal sealed class Claim(MemoryGuard? guard, long bytes) : IDisposable
+    public sealed class Claim(MemoryGuard? guard, long bytes) : IDisposable
     {
         private MemoryGuard? _guard = guard;
 

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Network;
+namespace FlyMQ.Broker.Limits;
 
 /// <summary>The limits of connections (configuration section <c>network</c>).</summary>
 public sealed record NetworkLimits

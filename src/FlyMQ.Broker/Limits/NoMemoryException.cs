@@ -1,6 +1,4 @@
-using FlyMQ.Broker.Dispatch;
-
 namespace FlyMQ.Broker.Limits;
 
 /// <summary>A claim has not found its memory in time. That closes the connection, unless a handler answers with an error instead.</summary>
-internal sealed class NoMemoryException(string reason) : CloseConnectionException(reason);
+public sealed class NoMemoryException(string reason) : CloseConnectionException(reason);

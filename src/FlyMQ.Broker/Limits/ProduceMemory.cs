@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Limits;
 /// memory of responses. For such a wait it has to move to the first half (<see cref="ProduceRoom.TryStepAside"/>).
 /// </remarks>
 /// <param name="limit">The bytes of both halves.</param>
-internal sealed class ProduceMemory(long limit)
+public sealed class ProduceMemory(long limit)
 {
     /// <summary>A produce whose objects take up to this many bytes needs no room here. It has about forty partitions.</summary>
     public const int UncountedBytes = BlockPool.SmallBytes;

@@ -3,7 +3,7 @@ namespace FlyMQ.Broker.Limits;
 /// <summary>The part of <see cref="ProduceMemory"/> that one produce holds. One thread at a time uses it. Disposing it twice is harmless.</summary>
 /// <param name="held">Disposing it frees the memory.</param>
 /// <param name="tryTakeOther">Takes memory that nobody waits for, or returns null. Null if the produce has such memory from the start.</param>
-internal sealed class ProduceRoom(IDisposable held, Func<IDisposable?>? tryTakeOther = null) : IDisposable
+public sealed class ProduceRoom(IDisposable held, Func<IDisposable?>? tryTakeOther = null) : IDisposable
 {
     private IDisposable _held = held;
     private Func<IDisposable?>? _tryTakeOther = tryTakeOther;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Limits;
@@ -9,7 +8,7 @@ namespace FlyMQ.Broker.Limits;
 /// Slows small requests down while the memory is exhausted. It is the last defence, for memory that no limit counts. Such memory is often kept by something that waits, and grows with
 /// the bytes that clients send meanwhile. The brake refuses nothing, and each waiting address gets the same number of bytes. Safe to call from any thread.
 /// </summary>
-internal sealed class RequestBrake(MemoryGuard guard)
+public sealed class RequestBrake(MemoryGuard guard)
 {
     /// <summary>The bytes of one step are this part of the memory at first. That is 1.6 MiB a second of 512 MiB.</summary>
     private const int StepPart = 32_000;

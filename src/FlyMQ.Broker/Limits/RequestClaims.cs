@@ -1,10 +1,9 @@
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Limits;
 
 /// <summary>Claims the memory that decoding and handling a request may take. Safe to call from any thread.</summary>
-internal sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
+public sealed class RequestClaims(MemoryGuard guard, WorkLimits limits)
 {
     /// <param name="api">The request's API.</param>
     /// <param name="requestBytes">The request's size.</param>

@@ -1,6 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
 
 namespace FlyMQ.Broker.Limits;
 
@@ -28,7 +26,7 @@ namespace FlyMQ.Broker.Limits;
 /// Otherwise half-received requests could fill the reserve too.
 /// </para>
 /// </remarks>
-internal sealed class RequestMemory(long limit)
+public sealed class RequestMemory(long limit)
 {
     /// <summary>Waiting responses may be this part of the limit at most, because their objects take several times their bytes.</summary>
     private const int WaitingPart = 8;
@@ -373,7 +371,7 @@ internal sealed class RequestMemory(long limit)
     }
 
     /// <summary>The large requests of one address. Its fields change under the lock of the memory.</summary>
-    internal sealed class Account
+    public sealed class Account
     {
         public Account(IPAddress network) => (Network, Place) = (network, new LinkedListNode<Account>(this));
 
@@ -393,7 +391,7 @@ internal sealed class RequestMemory(long limit)
     }
 
     /// <summary>The bytes that one request or response holds. Its fields change under the lock of the memory. Disposing it twice is harmless.</summary>
-    internal sealed class Share : IDisposable
+    public sealed class Share : IDisposable
     {
         private readonly RequestMemory _memory;
 

@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Limits;
 /// <param name="turn">Disposing it lets the next request begin. It may be disposed twice.</param>
 /// <param name="waitingHandlers">Counts the objects. Null if the handler counts them itself.</param>
 /// <param name="client">The requests of one address leave room in that budget for others.</param>
-internal sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandlers, IPAddress? client = null) : IDisposable
+public sealed class RequestTurn(IDisposable turn, MemoryBudget? waitingHandlers, IPAddress? client = null) : IDisposable
 {
     private readonly Lock _lock = new();
     private MemoryBudget.Share? _counted;

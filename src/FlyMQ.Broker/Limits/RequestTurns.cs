@@ -1,5 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Limits;
@@ -14,7 +13,7 @@ namespace FlyMQ.Broker.Limits;
 /// The large requests in such lines have a budget too, because they must not take the memory that produces need.
 /// </remarks>
 /// <param name="requestMemoryBytes">The memory of all large requests. The budgets are parts of it.</param>
-internal sealed class RequestTurns(long requestMemoryBytes)
+public sealed class RequestTurns(long requestMemoryBytes)
 {
     /// <summary>A request up to this size waits for no larger one.</summary>
     private const int TinyBytes = 1 << 10;
@@ -116,7 +115,7 @@ internal sealed class RequestTurns(long requestMemoryBytes)
     /// <summary>The place where a request waits for its turn.</summary>
     /// <param name="Turns">Gives the turn.</param>
     /// <param name="EndsWithClient">The request is dropped if its client goes before it has its turn.</param>
-    internal readonly record struct Line(Turns Turns, bool EndsWithClient)
+    public readonly record struct Line(Turns Turns, bool EndsWithClient)
     {
         /// <summary>Counts the request's objects while its handler waits. Null if it gives up its turn then without being counted.</summary>
         public MemoryBudget? WaitingHandlers { get; init; }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using FlyMQ.Base.Threads;
 
 namespace FlyMQ.Broker.Limits;
 
@@ -9,7 +10,7 @@ namespace FlyMQ.Broker.Limits;
 /// </summary>
 /// <param name="places">The places of one address. With one for each core it can still use the whole machine.</param>
 /// <param name="threads">Null for the thread pool.</param>
-internal sealed class ThreadShares(int places, WorkThreads? threads = null)
+public sealed class ThreadShares(int places, WorkThreads? threads = null)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, Line> _lines = [];
@@ -82,7 +83,7 @@ internal sealed class ThreadShares(int places, WorkThreads? threads = null)
     }
 
     /// <summary>The result of <see cref="YieldAsync"/>, to be awaited.</summary>
-    internal readonly struct Turn(ThreadShares shares, IPAddress network) : ICriticalNotifyCompletion
+    public readonly struct Turn(ThreadShares shares, IPAddress network) : ICriticalNotifyCompletion
     {
         public bool IsCompleted => false;
 

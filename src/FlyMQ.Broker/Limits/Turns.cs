@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Limits;
 /// not wait behind all who ask for a million, and these have their turn however many small requests come. Safe to call from any thread.
 /// </summary>
 /// <remarks>"Longest" holds within an address, and addresses take turns. So a client waits for few requests of another machine, however many that one has sent.</remarks>
-internal sealed class Turns
+public sealed class Turns
 {
     private readonly Lock _lock = new();
 
@@ -98,7 +98,7 @@ internal sealed class Turns
     }
 
     /// <summary>Disposing it twice is harmless.</summary>
-    internal sealed class Turn(Turns turns) : IDisposable
+    public sealed class Turn(Turns turns) : IDisposable
     {
         private Turns? _turns = turns;
 

@@ -2,7 +2,7 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol.Wire;
 
-namespace FlyMQ.Broker;
+namespace FlyMQ.Broker.Limits;
 
 /// <summary>The limits on work that takes much memory for a short time, and on the broker's own tables. They have no configuration keys, because they follow from the machine's size.</summary>
 /// <param name="MemoryBytes">The memory that the process may have.</param>
@@ -25,7 +25,7 @@ public sealed record WorkLimits(long MemoryBytes, int Cores)
     public static WorkLimits Plenty { get; } = new(long.MaxValue, Environment.ProcessorCount);
 
     /// <summary>True in another program's process. The broker then forces no collection, leaves OpenSSL as it is, and shares no thread with other brokers.</summary>
-    internal bool SharesProcess { get; init; }
+    public bool SharesProcess { get; init; }
 
     /// <summary>
     /// The threads that poll sockets, and those that the thread pool starts without delay. Each has a stack and small buffers of its own, and a small container may see all cores of a large machine.

@@ -1,9 +1,9 @@
 using FlyMQ.Storage;
 
-namespace FlyMQ.Observability.Metrics;
+namespace FlyMQ.Broker.Metrics;
 
 /// <summary>Takes metrics as they are read: a family's heading once, then its samples. One user at a time.</summary>
-internal interface IMetricSink
+public interface IMetricSink
 {
     /// <summary>The heading of a family; its samples follow, and no other family's until the last of them.</summary>
     void Begin(MetricFamily family);
@@ -24,7 +24,7 @@ internal interface IMetricSink
     ValueTask FlushIfMuchAsync(CancellationToken cancellation);
 }
 
-internal static class MetricSinks
+public static class MetricSinks
 {
     /// <summary>A family without labels.</summary>
     public static void One(this IMetricSink page, MetricFamily family, long value)

@@ -1,8 +1,8 @@
 using System.Text;
 
-namespace FlyMQ.Observability.Metrics;
+namespace FlyMQ.Broker.Metrics;
 
-internal enum MetricType
+public enum MetricType
 {
     Gauge,
     Counter,
@@ -11,7 +11,7 @@ internal enum MetricType
 
 /// <summary>One metric, declared once: what it is called, what it is, what tells its series apart.</summary>
 /// <param name="Name">Whole, with <c>_total</c> where it has it.</param>
-internal sealed record MetricFamily(string Name, MetricType Type, string Help, params string[] Labels)
+public sealed record MetricFamily(string Name, MetricType Type, string Help, params string[] Labels)
 {
     /// <summary>The name as bytes.</summary>
     public byte[] NameBytes { get; } = Encoding.UTF8.GetBytes(Name);

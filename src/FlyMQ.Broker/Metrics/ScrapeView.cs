@@ -1,13 +1,12 @@
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Lag;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 
-namespace FlyMQ.Observability.Metrics;
+namespace FlyMQ.Broker.Metrics;
 
 /// <summary>The topics and groups of one scrape, taken at its beginning, so that every family shows the same ones.</summary>
 /// <param name="Groups">By id. Those of a shard that is being loaded are missing.</param>
-internal sealed record ScrapeView(TopicSnapshot Topics, IReadOnlyList<GroupFigures> Groups)
+public sealed record ScrapeView(TopicSnapshot Topics, IReadOnlyList<GroupFigures> Groups)
 {
     /// <summary>How far the groups are behind in the partitions that this node leads.</summary>
     public LagSnapshot Lags { get; init; } = LagSnapshot.Empty;

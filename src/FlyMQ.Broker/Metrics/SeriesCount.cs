@@ -1,7 +1,7 @@
-namespace FlyMQ.Observability.Metrics;
+namespace FlyMQ.Broker.Metrics;
 
 /// <summary>The series of one page so far, and those that were left out because there would have been too many, or too many bytes of them.</summary>
-internal sealed class SeriesCount(long max, long maxBytes = long.MaxValue)
+public sealed class SeriesCount(long max, long maxBytes = long.MaxValue)
 {
     private long _bytes;
 

@@ -3,10 +3,10 @@ using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 
-namespace FlyMQ.Observability.Metrics;
+namespace FlyMQ.Broker.Metrics;
 
 /// <summary>A topic of one scrape, with those of its partitions that are on this node.</summary>
-internal readonly record struct MeasuredTopic(TopicImage Image, TopicTraffic Traffic, IReadOnlyList<Partition> Partitions)
+public readonly record struct MeasuredTopic(TopicImage Image, TopicTraffic Traffic, IReadOnlyList<Partition> Partitions)
 {
     public string Name => Image.Name;
 }
@@ -15,7 +15,7 @@ internal readonly record struct MeasuredTopic(TopicImage Image, TopicTraffic Tra
 /// The topics of one scrape, so that every family shows the same ones: those with series of their own, by name, and those that are rolled up. A topic is here
 /// from when its logs are until its deletion begins.
 /// </summary>
-internal sealed class TopicSnapshot
+public sealed class TopicSnapshot
 {
     /// <summary>The topic, and partition, that the rolled up ones are shown as. No topic can be called that.</summary>
     public const string Other = "<other>";

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -22,7 +22,7 @@ namespace FlyMQ.Broker.Network;
 /// takes over afterwards, so authentication costs later requests nothing.
 /// </summary>
 /// <param name="dispatcher">Knows the requests that a client may send without having authenticated.</param>
-internal sealed class AuthenticationGate(Authenticator authenticator, RequestDispatcher dispatcher)
+public sealed class AuthenticationGate(Authenticator authenticator, RequestDispatcher dispatcher)
 {
     /// <summary>Tokens are smaller than this. Larger requests are allowed as in Kafka, a few at a time, so that strangers do not fill the memory. While it is short, a small block has to do.</summary>
     private const int SmallRequestBytes = BlockPool.BlockBytes;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Requests;
@@ -27,7 +26,7 @@ public sealed record ListenerBinding(string Name, IPAddress Address, IReadOnlyLi
 /// <summary>
 /// The sockets that clients connect to, on Kestrel's connections alone: no HTTP. Accepts, counts, refuses past the limits, and drains at the end.
 /// </summary>
-internal sealed class ClientListeners : IAsyncDisposable
+public sealed class ClientListeners : IAsyncDisposable
 {
     private static readonly TimeSpan HandshakesAtStop = TimeSpan.FromSeconds(1);
 

@@ -1,11 +1,10 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Network;
 
 /// <summary>The services that all connections share. Each is safe to use from any thread.</summary>
-internal sealed record ConnectionServices(RequestDispatcher Dispatcher, ConnectionMemory ConnectionMemory, BlockPool Blocks, SlowRequests Slow, NetworkEvents Events, TimeProvider Time)
+public sealed record ConnectionServices(RequestDispatcher Dispatcher, ConnectionMemory ConnectionMemory, BlockPool Blocks, SlowRequests Slow, NetworkEvents Events, TimeProvider Time)
 {
     /// <summary>Serves clients that have not authenticated; null where no listener has SASL.</summary>
     public AuthenticationGate? Gate { get; init; }

@@ -1,7 +1,7 @@
 namespace FlyMQ.Broker.Network;
 
 /// <summary>Chooses the HTTP connection that has to go for a new one.</summary>
-internal static class Displacement
+public static class Displacement
 {
     /// <summary>
     /// The oldest idle connection of the older half, or else the oldest of all. One of the newer half may only seem idle: its request, or the end of its answer, may be on its way.

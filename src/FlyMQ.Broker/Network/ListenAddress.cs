@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Net;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Broker.Network;
 
 /// <summary>The address that a listener binds.</summary>
 /// <param name="Host">An IP address or a host name; <c>localhost</c> for 127.0.0.1 and ::1; <c>*</c> for every address.</param>
 /// <param name="Port">0 takes any free port.</param>
 public sealed record ListenAddress(string Host, int Port)
 {
-    internal const string AcceptedForms = "IP:port, [IPv6]:port, host:port, localhost:port (127.0.0.1 and ::1) or *:port (every address), port 0 to 65535 (0: any free one)";
+    public const string AcceptedForms = "IP:port, [IPv6]:port, host:port, localhost:port (127.0.0.1 and ::1) or *:port (every address), port 0 to 65535 (0: any free one)";
 
     /// <summary>
     /// Every address to bind, the first one required. Of <c>localhost</c> ::1 may be missing on this machine; <c>*</c> is :: in dual mode,
@@ -47,10 +47,10 @@ public sealed record ListenAddress(string Host, int Port)
     public override string ToString() => HostPort.Join(Host, Port);
 
     /// <summary>This address, with the present addresses of its host name kept. Null if the name has none.</summary>
-    internal ListenAddress? Resolved(Func<string, IReadOnlyList<IPAddress>> resolve) =>
+    public ListenAddress? Resolved(Func<string, IReadOnlyList<IPAddress>> resolve) =>
         !IsName(Host) ? this : resolve(Host) is [_, ..] found ? this with { OfName = InOrder(found) } : null;
 
-    internal bool SharesFamilyWith(ListenAddress other) => Host == "*" || other.Host == "*" || Addresses.Any(a => other.Addresses.Any(b => a.AddressFamily == b.AddressFamily));
+    public bool SharesFamilyWith(ListenAddress other) => Host == "*" || other.Host == "*" || Addresses.Any(a => other.Addresses.Any(b => a.AddressFamily == b.AddressFamily));
 
     // IPv4 first, which Java prefers too.
     private static IPAddress[] InOrder(IEnumerable<IPAddress> addresses) => [.. addresses.Distinct().OrderBy(a => a.AddressFamily)];
@@ -64,7 +64,7 @@ public sealed record ListenAddress(string Host, int Port)
 /// <param name="Port">Null for the port that the listener got.</param>
 public sealed record AdvertisedAddress(string Host, int? Port)
 {
-    internal const string AcceptedForms = "host:port or host (the listener's own port), an address that clients can reach, not 0.0.0.0 or ::";
+    public const string AcceptedForms = "host:port or host (the listener's own port), an address that clients can reach, not 0.0.0.0 or ::";
 
     public static bool TryParse(string text, out AdvertisedAddress address)
     {
@@ -81,7 +81,7 @@ public sealed record AdvertisedAddress(string Host, int? Port)
     public override string ToString() => Port is { } port ? HostPort.Join(Host, port) : Host;
 }
 
-internal static class HostPort
+public static class HostPort
 {
     /// <summary>Splits <c>host</c>, <c>host:port</c>, <c>[v6]</c> and <c>[v6]:port</c>; the host without brackets.</summary>
     public static bool TrySplit(string text, out string host, out int? port)

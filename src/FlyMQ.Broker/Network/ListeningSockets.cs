@@ -1,11 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Broker.Network;
 
 /// <summary>The sockets of an address: <c>localhost</c> has two, with the same port.</summary>
-internal static class ListeningSockets
+public static class ListeningSockets
 {
     private const int Backlog = 512, Attempts = 20;
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Network;
 
 /// <summary>The log lines of connections (ids 1000–1999).</summary>
-internal sealed partial class NetworkEvents(ILogger logger)
+public sealed partial class NetworkEvents(ILogger logger)
 {
     [LoggerMessage(1000, LogLevel.Debug, "Connection {ConnectionId} from {Remote} on {Listener}.")]
     public partial void Connected(long connectionId, IPEndPoint remote, string listener);

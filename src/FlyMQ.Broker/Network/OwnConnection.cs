@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Network;
 /// A connection of the broker to one of its own listeners. The listener knows it by the addresses of its two ends, which no other connection can have while this one is open. So it needs no
 /// password or certificate, and there is none to steal.
 /// </summary>
-internal sealed class OwnConnection : IDisposable
+public sealed class OwnConnection : IDisposable
 {
     private readonly Socket _socket;
     private readonly IPEndPoint _to;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace FlyMQ.Broker.Network;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;

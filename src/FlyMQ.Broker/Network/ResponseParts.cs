@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Network;
 /// One encoded response that is too large to be written at once: its fields in blocks of memory, and between them the record sources, whose bytes are copied when the client has room for
 /// them. Dispose gives back the blocks and the sources.
 /// </summary>
-internal sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDisposable
+public sealed class ResponseParts(MemoryPool<byte> pool) : IRecordsOutput, IDisposable
 {
     /// <summary>The most bytes that are sent from a file with one call, which may wait for the disk.</summary>
     private const int MaxSentBytes = 1 << 20;

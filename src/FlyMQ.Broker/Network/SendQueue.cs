@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Network;
 /// The answers that the system keeps for one client. A piece that was sent from a file pins the file's pages until the client has taken it. This class counts such pieces in
 /// <see cref="SocketMemory"/>. Used by one loop of the connection at a time.
 /// </summary>
-internal sealed class SendQueue(Socket socket, SocketMemory memory) : IDisposable
+public sealed class SendQueue(Socket socket, SocketMemory memory) : IDisposable
 {
     /// <summary>The end of each counted piece, as a position in all bytes of the connection.</summary>
     private readonly Queue<long> _pieceEnds = new();

@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Network;
 /// </summary>
 /// <param name="memoryBytes">The memory that the process may have.</param>
 /// <param name="sendsFiles">False if no page may be pinned.</param>
-internal sealed class SocketMemory(long memoryBytes, bool sendsFiles = true)
+public sealed class SocketMemory(long memoryBytes, bool sendsFiles = true)
 {
     /// <summary>The memory that one piece of a file pins while a socket has it. The system caches a file in groups of pages of up to 2 MiB, and a piece may touch two groups.</summary>
     private const int PinnedByPiece = 4 << 20;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Positions;

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Replication;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Replication;
 
 namespace FlyMQ.Broker.Positions;
 
@@ -13,7 +13,7 @@ namespace FlyMQ.Broker.Positions;
 /// Lets a partition's leader measure groups that other nodes coordinate. Each coordinator tells every node, itself
 /// included, what has changed: once a second, and at once when somebody needs it.
 /// </summary>
-internal sealed class ClusterPositions : IAsyncDisposable
+public sealed class ClusterPositions : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Positions;
 /// <summary>
 /// What a coordinator tells all nodes of one group. The members are those of <see cref="GroupFigures"/>.
 /// </summary>
-internal sealed record GroupPosition(
+public sealed record GroupPosition(
     string GroupId,
     GroupState State,
     int Members,

@@ -12,7 +12,7 @@ namespace FlyMQ.Broker.Positions;
 /// </summary>
 /// <param name="metrics">Learns who reads which partition, and forgets a group's counters when it is gone.</param>
 /// <param name="maxBytes">The budget. A group that finds no room is left out.</param>
-internal sealed class KnownGroups(PartitionSet partitions, GroupMetrics metrics, long maxBytes, PositionEvents events)
+public sealed class KnownGroups(PartitionSet partitions, GroupMetrics metrics, long maxBytes, PositionEvents events)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _groups = new(StringComparer.Ordinal);

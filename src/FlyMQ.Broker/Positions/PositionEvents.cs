@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Positions;
 
 /// <summary>Log lines of what nodes tell each other for the metrics of groups (ids 6110–6119).</summary>
-internal sealed partial class PositionEvents(ILogger logger)
+public sealed partial class PositionEvents(ILogger logger)
 {
     [LoggerMessage(6110, LogLevel.Debug, "Node {Node} did not answer about the positions of groups: {Reason}")]
     public partial void NotAnswered(int node, string reason);

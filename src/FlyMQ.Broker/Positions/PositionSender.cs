@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 

@@ -11,7 +11,7 @@ namespace FlyMQ.Broker.Positions;
 /// Rises with each message of a sender. A message that timed out may arrive after a later one.
 /// </param>
 /// <param name="Gone">Groups that do not exist any more.</param>
-internal sealed record PositionsMessage(
+public sealed record PositionsMessage(
     TopicIdPartition Shard,
     LeaderEpoch Epoch,
     long Sequence,

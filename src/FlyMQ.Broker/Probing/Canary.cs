@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 

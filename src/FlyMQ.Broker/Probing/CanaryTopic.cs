@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Topics;
+using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;

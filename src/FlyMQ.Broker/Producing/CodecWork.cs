@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Base.Threads;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Security.Users;
 
@@ -9,7 +10,7 @@ namespace FlyMQ.Broker.Producing;
 /// 200 bytes can take 5 ms. So the time is measured, and batches stay on that thread only while they take little of it. Otherwise they go to threads of their own, where each address has a line.
 /// Safe to call from any thread.
 /// </summary>
-internal sealed class CodecWork(TimeProvider time, WorkLimits limits)
+public sealed class CodecWork(TimeProvider time, WorkLimits limits)
 {
     /// <summary>A larger batch never stays. One of this size takes 20 ms at most.</summary>
     private const int MaxStayingBytes = 32 << 10;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Producing;
 
 /// <summary>The log lines of produces (ids 2700–2799).</summary>
-internal sealed partial class ProduceEvents(ILogger logger)
+public sealed partial class ProduceEvents(ILogger logger)
 {
     /// <summary>librdkafka shows its user only the error, so the reason has to be found here.</summary>
     /// <param name="reason">What follows its first colon may quote the record, and is left out.</param>

@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
@@ -9,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace FlyMQ.Broker.Producing;
 
 /// <summary>The parts of the broker that every produce works with.</summary>
-internal sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
+public sealed record ProduceServices(PartitionLookup Lookup, ILogStore Logs, HeavyWork Heavy, TimeProvider Time, RequestTracing? Tracing)
 {
     public int NodeId { get; init; }
 

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Producing;
 
 /// <summary>Makes the check for the records of a topic that asks for one.</summary>
-internal delegate ISchemaCheck NewSchemaCheck(string topic, SchemaValidation asked);
+public delegate ISchemaCheck NewSchemaCheck(string topic, SchemaValidation asked);
 
 /// <summary>The schema checks of one produce. The batches of a topic share one, and the request waits for one read barrier at most.</summary>
 internal sealed class RoundChecks(NewSchemaCheck newCheck, SharedBarrier barrier)

@@ -2,7 +2,7 @@ namespace FlyMQ.Broker.Producing;
 
 /// <summary>One read barrier at a time, however many requests wait for one. Safe to call from any thread.</summary>
 /// <param name="readBarrier">That of the metadata quorum.</param>
-internal sealed class SharedBarrier(Func<CancellationToken, ValueTask> readBarrier, TimeProvider time)
+public sealed class SharedBarrier(Func<CancellationToken, ValueTask> readBarrier, TimeProvider time)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 

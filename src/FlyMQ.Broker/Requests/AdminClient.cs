@@ -1,12 +1,11 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security;
 using FlyMQ.Security.Sasl;
 using FlyMQ.Security.Users;
 
-namespace FlyMQ.Broker.Administration;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// The client of one HTTP connection. It logs in as one of the broker's users, and the rules and the audit trail treat it like a client of Kafka's protocol. Used by one request at a time.
@@ -41,7 +40,7 @@ public sealed class AdminClient
 
     /// <summary>Names the client of the next request. A proxy sends the requests of many over one connection.</summary>
     /// <param name="isProxy">See <see cref="ClientInfo.IsProxy"/>.</param>
-    internal void ComesFrom(IPEndPoint remote, bool isProxy)
+    public void ComesFrom(IPEndPoint remote, bool isProxy)
     {
         if (!remote.Equals(_client.Remote) || isProxy != _client.IsProxy)
         {
@@ -78,7 +77,7 @@ public sealed class AdminClient
     }
 
     /// <summary>Checks a password like <see cref="LogInAsync"/>, for a login that outlasts this connection. The session is null unless the password is right.</summary>
-    internal async ValueTask<(PasswordAnswer Answer, AdminSession? Session)> OpenSessionAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
+    public async ValueTask<(PasswordAnswer Answer, AdminSession? Session)> OpenSessionAsync(string user, ReadOnlyMemory<byte> password, string? software, CancellationToken cancellation)
     {
         // The user is read first. So a password that is changed during the check gives a session that is not current.
         var before = _authenticator.UserOrNull(user);
@@ -94,7 +93,7 @@ public sealed class AdminClient
     }
 
     /// <summary>Makes the session's user the user of this request. The caller has checked that the session is current.</summary>
-    internal void Resume(AdminSession session, string? software)
+    public void Resume(AdminSession session, string? software)
     {
         (_client.Principal, _client.ClientId) = (Principal.User(session.User), software);
         _hasSession = true;
@@ -135,17 +134,17 @@ public sealed class AdminClient
 
     /// <summary>Asks for a right on any resource.</summary>
     /// <param name="endpoint">Method and path for the audit trail. Null if the trail is not told, as in a list.</param>
-    internal bool IsAllowed(AclOperation operation, Resource resource, string? endpoint)
+    public bool IsAllowed(AclOperation operation, Resource resource, string? endpoint)
     {
         var context = new RequestContext(_client, Version: 0, _client.ClientId, CancellationToken.None) { AccessControl = _accessControl, Endpoint = endpoint };
         return _accessControl.Ask(context, operation, resource, isListed: endpoint is null).IsGranted;
     }
 
     /// <summary>Makes <c>User:ANONYMOUS</c> the user of this request, whoever has sent the one before.</summary>
-    internal void BeAnonymous(string? software) => (_client.Principal, _client.ClientId) = (Principal.Anonymous, software);
+    public void BeAnonymous(string? software) => (_client.Principal, _client.ClientId) = (Principal.Anonymous, software);
 
     /// <summary>The user of the present request, as handlers see a client.</summary>
-    internal ClientInfo Caller => _client;
+    public ClientInfo Caller => _client;
 
     /// <summary>Call when the connection has ended.</summary>
     public void LogOut()

@@ -1,12 +1,12 @@
 using FlyMQ.Metadata;
 
-namespace FlyMQ.Broker.Administration;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>A login that many HTTP connections share. Safe to use from any thread.</summary>
 /// <param name="atLogin">The user as it was before its password was checked.</param>
 /// <param name="userOrNull">Finds a user in the newest metadata.</param>
 /// <param name="loggedOut">Tells the audit trail.</param>
-internal sealed class AdminSession(
+public sealed class AdminSession(
     string user,
     UserImage? atLogin,
     Func<string, UserImage?> userOrNull,

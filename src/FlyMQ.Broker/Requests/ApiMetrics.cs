@@ -2,7 +2,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Storage;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>The metrics of one API's requests. Any number of connections count at once while another thread reads; nothing is allocated for a request.</summary>
 public sealed class ApiMetrics

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Storage;
@@ -6,7 +5,7 @@ using FlyMQ.Storage;
 namespace FlyMQ.Broker.Requests;
 
 /// <summary>Every API that has a handler. ApiVersions advertises these. Filled at composition, then only read.</summary>
-internal sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
+public sealed class ApiRegistry(TimeProvider time, LatencyBuckets buckets)
 {
     private readonly SortedDictionary<ApiKey, ApiRoute> _routes = [];
     private readonly Dictionary<ApiKey, object> _handlers = [];

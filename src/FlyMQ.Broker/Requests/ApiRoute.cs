@@ -1,5 +1,4 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Wire;
@@ -7,7 +6,7 @@ using FlyMQ.Protocol.Wire;
 namespace FlyMQ.Broker.Requests;
 
 /// <summary>One API and what answers it.</summary>
-internal abstract class ApiRoute(ApiDescription api, TimeProvider time)
+public abstract class ApiRoute(ApiDescription api, TimeProvider time)
 {
     public ApiDescription Api => api;
 
@@ -38,7 +37,7 @@ internal abstract class ApiRoute(ApiDescription api, TimeProvider time)
 }
 
 /// <summary>A route whose requests of one connection are handled one after the other.</summary>
-internal sealed class SerialRoute<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler, TimeProvider time) : ApiRoute(TRequest.Api, time)
+public sealed class SerialRoute<TRequest, TResponse>(IApiHandler<TRequest, TResponse> handler, TimeProvider time) : ApiRoute(TRequest.Api, time)
     where TRequest : class, IRequestMessage<TRequest, TResponse>
     where TResponse : class, IResponseMessage<TResponse>
 {
@@ -70,7 +69,7 @@ internal sealed class SerialRoute<TRequest, TResponse>(IApiHandler<TRequest, TRe
 }
 
 /// <summary>A route whose requests of one connection may overlap.</summary>
-internal sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<TRequest, TResponse> handler, TimeProvider time) : ApiRoute(TRequest.Api, time)
+public sealed class PipelinedRoute<TRequest, TResponse>(IPipelinedApiHandler<TRequest, TResponse> handler, TimeProvider time) : ApiRoute(TRequest.Api, time)
     where TRequest : class, IRequestMessage<TRequest, TResponse>
     where TResponse : class, IResponseMessage<TResponse>
 {

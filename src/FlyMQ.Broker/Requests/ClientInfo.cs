@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Security;
@@ -10,7 +9,7 @@ using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
 using FlyMQ.Security.Users;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>The client at the other end of a connection. ApiVersions brings its software's name and version (KIP-511); before, they are unknown.</summary>
 public sealed class ClientInfo(long connectionId, string listener, IPEndPoint remote)
@@ -30,7 +29,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     internal bool IsAdminApi { get; init; }
 
     /// <summary>The threads for this client's long work.</summary>
-    internal BrokerThreads Threads { get; set; } = BrokerThreads.OfProcess;
+    public BrokerThreads Threads { get; set; } = BrokerThreads.OfProcess;
 
     public IPEndPoint Remote { get; } = remote;
 
@@ -38,7 +37,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     public IPAddress Address { get; } = remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address;
 
     /// <summary><see cref="Remote"/> has forwarded the request of a client whose own address is not known.</summary>
-    internal bool IsProxy { get; init; }
+    public bool IsProxy { get; init; }
 
     /// <summary>The address by which access rules decide.</summary>
     internal IPAddress RuledAddress => IsProxy ? AclHost.Unknown : Address;
@@ -86,7 +85,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     internal FetchingClient Fetching { get; } = new();
 
     /// <summary>Is called when the connection has ended, after its last request.</summary>
-    internal Action? Ended { get; set; }
+    public Action? Ended { get; set; }
 
     internal TraceShares Traces { get; } = new();
 
@@ -102,7 +101,7 @@ public sealed class ClientInfo(long connectionId, string listener, IPEndPoint re
     /// <summary>
     /// False while connections are short of memory and one holds requests of this client behind the one that it waits for. Its fetches are answered at once then, with the records there are.
     /// </summary>
-    internal bool MayWait { get; set; } = true;
+    public bool MayWait { get; set; } = true;
 
     /// <summary>The client as the audit trail names it.</summary>
     public AuditOrigin Origin(string? clientId) => new(Principal.Name, Host[1..], clientId, AuditedListener ?? Listener);

@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Requests;
 /// What the fetches of one connection have shown about its group. A connection belongs to one consumer, so a conclusion about one partition holds for its others too. Only the connection
 /// fetches and concludes. Other connections read and doubt it, without a lock.
 /// </summary>
-internal sealed class FetchingClient
+public sealed class FetchingClient
 {
     private volatile string? _group;
     private volatile bool _isDoubted;

@@ -1,8 +1,7 @@
-using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol.Messages;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// Answers one Kafka API. One instance serves all connections, so it keeps no state of a request. Requests of one connection are handled one

@@ -1,8 +1,8 @@
-using FlyMQ.Broker.Authorization;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Wire;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// Answers an API in two stages, so that several produces can share a flush. The outer task completes when the next request may start. <see cref="StartedRequest.Answer"/> completes with the

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace FlyMQ.Broker.Telemetry;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// Texts that clients choose, cut to a length that a page of metrics bears. The end of a text that is cut is a hash of the whole, so that two texts never become one, also

@@ -1,6 +1,6 @@
 using FlyMQ.Partitions.Replication;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// Bounds the bytes that one connection has appended with acks=all, and that still wait for followers. The bound is

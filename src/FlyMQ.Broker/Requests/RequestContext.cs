@@ -1,14 +1,12 @@
 using System.Diagnostics;
-using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Security.Audit;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>The facts about a request that are not in its fields, and its measurements.</summary>
 /// <param name="Version">The version of the API. A handler uses it only where behaviour itself differs, and names the KIP.</param>
@@ -40,7 +38,7 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     public string? ApiName => Endpoint ?? Metrics?.Api.Name;
 
     /// <summary>Method and path of a request that came over HTTP.</summary>
-    internal string? Endpoint { get; init; }
+    public string? Endpoint { get; init; }
 
     /// <summary>The first topic of the request, if its handler sets it.</summary>
     public string? Topic { get; set; }
@@ -78,10 +76,10 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     internal ApiMetrics? Metrics { get; init; }
 
     /// <summary>Decides what the client may do.</summary>
-    internal AccessControl AccessControl { get; init; } = AccessControl.AllowAll;
+    public AccessControl AccessControl { get; init; } = AccessControl.AllowAll;
 
     /// <summary>Decides how much the client may do.</summary>
-    internal ClientQuotas Quotas { get; init; } = ClientQuotas.None;
+    public ClientQuotas Quotas { get; init; } = ClientQuotas.None;
 
     /// <summary>The resources and operations that the handler has declared; null in tests of handlers alone.</summary>
     internal RequiredAccess? RequiredAccess { get; init; }
@@ -106,7 +104,7 @@ public sealed record RequestContext(ClientInfo Client, short Version, string? Cl
     }
 
     /// <summary>Makes the client pause after the answer. If there are several reasons, the longest pause counts.</summary>
-    internal void Throttle(int pauseMs) => ThrottleMs = Math.Max(ThrottleMs, pauseMs);
+    public void Throttle(int pauseMs) => ThrottleMs = Math.Max(ThrottleMs, pauseMs);
 
     /// <summary>Called when the request is answered. Makes its spans.</summary>
     internal void EndTrace()

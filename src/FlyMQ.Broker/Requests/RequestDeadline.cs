@@ -1,5 +1,3 @@
-using FlyMQ.Broker.Dispatch;
-
 namespace FlyMQ.Broker.Requests;
 
 /// <summary>

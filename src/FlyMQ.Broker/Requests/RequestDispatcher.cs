@@ -1,6 +1,4 @@
 using System.Buffers;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -14,7 +12,7 @@ namespace FlyMQ.Broker.Requests;
 /// <summary>
 /// Reads a request's header and starts the handler of its API. One instance serves all connections at once. They share its cache of names, which is thread-safe.
 /// </summary>
-internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessControl, TimeProvider time, ClientQuotas? quotas = null)
+public sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessControl, TimeProvider time, ClientQuotas? quotas = null)
 {
     private readonly StringCache _names = new();
     private readonly ClientQuotas _quotas = quotas ?? ClientQuotas.None;
@@ -112,7 +110,7 @@ internal sealed class RequestDispatcher(ApiRegistry apis, AccessControl accessCo
 }
 
 /// <param name="Context">Null when no handler was asked.</param>
-internal readonly record struct Dispatched(ApiDescription Api, short Version, int CorrelationId, RequestContext? Context, ValueTask<StartedRequest> Started)
+public readonly record struct Dispatched(ApiDescription Api, short Version, int CorrelationId, RequestContext? Context, ValueTask<StartedRequest> Started)
 {
     /// <summary>The request has records, which are slices of its frame. Or it was turned away, and will be decoded again.</summary>
     public bool NeedsFrame { get; init; }

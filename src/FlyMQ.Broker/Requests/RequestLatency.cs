@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using FlyMQ.Storage;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// The latency histograms that a request is recorded in: those of its topics. For a single topic this allocates nothing; several need a pooled array until the request

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>The stages of a request, in order. Together they last from the arrival of its last byte until its answer is sent.</summary>
 public enum RequestStage

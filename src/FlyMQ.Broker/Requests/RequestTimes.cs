@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// Timestamps and durations of a request's stages; 0 for a stage that it has not reached. Used by one thread at a time: the connection's, the handler's, the connection's

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Storage;
 

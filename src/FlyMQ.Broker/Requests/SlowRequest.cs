@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>One of the slowest requests, with its client and the duration of its stages.</summary>
 public sealed record SlowRequest

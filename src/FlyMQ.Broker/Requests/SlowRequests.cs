@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Protocol;
 
-namespace FlyMQ.Broker.Dispatch;
+namespace FlyMQ.Broker.Requests;
 
 /// <summary>
 /// The slowest requests of the last minutes, some of each, in a ring of fixed size: an hour that was bad does not hide what is bad now. A request that is not among

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Protocol.Wire;
 
 namespace FlyMQ.Broker.Requests;

@@ -1,13 +1,13 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Backups;
 
 namespace FlyMQ.Broker.Tiering;
 
 /// <summary>Gives the handlers that delete their <see cref="DeletionBackup"/>, which a node has only once a topic is tiered.</summary>
-internal sealed class BackupsBeforeDeletion(
+public sealed class BackupsBeforeDeletion(
     IMetadataQuorum metadata,
     ILocalPartitions local,
     Func<NodeTiers?> tiers,

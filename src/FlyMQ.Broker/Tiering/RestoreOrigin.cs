@@ -9,7 +9,7 @@ namespace FlyMQ.Broker.Tiering;
 /// <summary>The cluster from which a running one restores: itself, or another in its bucket. It owns the connection to the store.</summary>
 /// <param name="Own">The folder of the running cluster.</param>
 /// <param name="Latest">The running cluster's image, or another's newest catalog.</param>
-internal sealed record RestoreOrigin(IObjectStore Store, Bucket Own, CatalogHistory History, LoadedCatalog Latest)
+public sealed record RestoreOrigin(IObjectStore Store, Bucket Own, CatalogHistory History, LoadedCatalog Latest)
     : IDisposable
 {
     public bool IsOwn => History.Bucket == Own;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Partitions;

@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;

@@ -1,15 +1,15 @@
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Replication;
-using FlyMQ.Broker.Topics;
+using FlyMQ.Base.Threads;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Transactions;
-using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
+using FlyMQ.Replication;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
@@ -162,7 +162,7 @@ internal sealed class TierServices : IAsyncDisposable
 }
 
 /// <param name="NewStore">Null if the node's settings name no bucket.</param>
-internal sealed record TierSettings(
+public sealed record TierSettings(
     int NodeId,
     Func<IObjectStore>? NewStore,
     BucketAddress Address,

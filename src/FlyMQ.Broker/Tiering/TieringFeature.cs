@@ -1,12 +1,12 @@
+using FlyMQ.Base.Clocks;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata.Tiers;
-using FlyMQ.Observability.Metrics;
-using FlyMQ.Observability.Metrics.Sections;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Broker.Tiering;
 
 /// <summary>Plugs tiered storage into a broker. Its threads begin when the cluster tiers its first topic.</summary>
-internal sealed class TieringFeature : IFeature
+public sealed class TieringFeature : IFeature
 {
     private readonly BrokerCore _core;
     private volatile TierServices? _services;
@@ -19,7 +19,7 @@ internal sealed class TieringFeature : IFeature
         core.Backups = Backups = new BackupsBeforeDeletion(node.Metadata, core.Local, () => Tiers, settings.Options)
         {
             HasBucket = HasBucket,
-            TrashClock = settings.Options.TrashMs == 0 ? null : () => Files.Clocks.TimeOfDay.Of(node.Time).LatestMs,
+            TrashClock = settings.Options.TrashMs == 0 ? null : () => TimeOfDay.Of(node.Time).LatestMs,
         };
     }
 

@@ -1,7 +1,8 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Tiering;
 
-namespace FlyMQ.Observability.Metrics.Sections;
+namespace FlyMQ.Broker.Tiering;
 
 /// <summary>The tiered partitions that this node leads, and its work with the bucket. A cluster that has tiered no topic has no series.</summary>
 internal sealed class TieringSection(Func<NodeTiers?> tiersOrNull) : IMetricsSection

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Topics;
-using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
@@ -17,7 +17,7 @@ namespace FlyMQ.Broker.Tiering;
 /// <summary>One request to make a new topic of what the bucket has of another.</summary>
 /// <param name="Name">A topic of the source cluster, or else the last one of that name in its trash.</param>
 /// <param name="From">The address of another cluster in the bucket; null for this cluster.</param>
-internal sealed record TopicRestore(string Name, string NewName, string? From, bool IsDryRun)
+public sealed record TopicRestore(string Name, string NewName, string? From, bool IsDryRun)
 {
     /// <summary>Takes the deleted topic even if a tiered one has its name now.</summary>
     public bool PrefersDeleted { get; init; }
@@ -265,7 +265,7 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
 /// <param name="Source">The address of the source cluster.</param>
 /// <param name="DeletedAtMs">Null unless the topic came from the trash.</param>
 /// <param name="Points">A source that is still written to may give more.</param>
-internal sealed record RestoredTopic(string Source, long? DeletedAtMs, int ReplicationFactor, List<RestorePoint> Points)
+public sealed record RestoredTopic(string Source, long? DeletedAtMs, int ReplicationFactor, List<RestorePoint> Points)
 {
     /// <inheritdoc cref="TopicImage.HeldRecords"/>
     public long? HeldRecords { get; init; }

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using FlyMQ.Metadata;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker.Topics;
 
 /// <summary>
 /// The requirements of the brokers' own topics. Clients may configure <c>__consumer_offsets</c> within them; only brokers create the others.
 /// </summary>
-internal static class InternalTopics
+public static class InternalTopics
 {
     /// <summary>Each partition of <c>__consumer_offsets</c> has a shard, which takes memory. Only the operator may ask for more of them.</summary>
     private const int OffsetsPartitionsOfClient = 200;

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -9,7 +9,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Topics;
 
 /// <summary>Finds the partitions that produces and fetches ask for: by topic id in versions that have one (KIP-516), by name in older ones.</summary>
-internal sealed record PartitionLookup(PartitionSet Partitions, IMetadataQuorum Metadata)
+public sealed record PartitionLookup(PartitionSet Partitions, IMetadataQuorum Metadata)
 {
     /// <returns>NOT_LEADER_OR_FOLLOWER for a partition that other nodes have. Else UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION when this node does not have it.</returns>
     public ErrorCode Find(bool byId, Guid topicId, string topic, int index, out Partition? partition)

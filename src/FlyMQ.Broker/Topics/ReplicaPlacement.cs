@@ -7,7 +7,7 @@ namespace FlyMQ.Broker.Topics;
 /// Assigns the replicas of new partitions to brokers. Pure. Leaders go round the brokers, and a partition's replicas go to different racks as long as there are any.
 /// Fenced brokers get replicas only if there are too few active ones, so that topics can be created while a node is down. Cordoned brokers get none.
 /// </summary>
-internal static class ReplicaPlacement
+public static class ReplicaPlacement
 {
     /// <param name="firstPartition">The number of partitions that were placed before, in all topics. The round goes on from there.</param>
     /// <param name="isInternal">Groups or transactions wait for the topic, so it takes cordoned brokers if there are too few others.</param>

@@ -3,13 +3,14 @@ using System.Collections.Immutable;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
+using FlyMQ.Replication.Local;
 using FlyMQ.Security.Audit;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Topics;
 
 /// <inheritdoc cref="ITopicCreation"/>
-internal sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals proposals, TopicDefaults defaults, ILogger logger, Func<Guid> newId) : ITopicCreation
+public sealed class TopicCreation(IMetadataQuorum metadata, TopicProposals proposals, TopicDefaults defaults, ILogger logger, Func<Guid> newId) : ITopicCreation
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<ErrorCode>>> _underWay = new(StringComparer.Ordinal);
     private readonly TopicEvents _events = new(logger);

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Auditing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
+using FlyMQ.Replication.Local;
 using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Broker.Topics;
@@ -10,7 +11,7 @@ namespace FlyMQ.Broker.Topics;
 /// Has the cluster create topics and waits for their partitions on this node. A topic stays when some of its logs cannot be created: producers may have written to the
 /// others by then, and <see cref="LocalPartitions"/> tries again.
 /// </summary>
-internal sealed class TopicProposals(IMetadataQuorum metadata, AuditedChanges changes, ILocalPartitions local, Func<Guid> newId)
+public sealed class TopicProposals(IMetadataQuorum metadata, AuditedChanges changes, ILocalPartitions local, Func<Guid> newId)
 {
     /// <param name="topics">The topics.</param>
     /// <param name="by">The client that wants them, or the broker itself.</param>

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;

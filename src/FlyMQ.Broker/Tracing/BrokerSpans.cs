@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Records;

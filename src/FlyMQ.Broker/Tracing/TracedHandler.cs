@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol.Messages;
 
 namespace FlyMQ.Broker.Tracing;

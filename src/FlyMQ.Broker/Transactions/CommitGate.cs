@@ -4,7 +4,7 @@ namespace FlyMQ.Broker.Transactions;
 /// Lets a savepoint hold back the commits of this node's transactions for a moment. A commit may slip through, so the
 /// holder checks <see cref="Decided"/> afterwards. Any thread.
 /// </summary>
-internal sealed class CommitGate
+public sealed class CommitGate
 {
     private volatile Task _opened = Task.CompletedTask;
     private long _decided;

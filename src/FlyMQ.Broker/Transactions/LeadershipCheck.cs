@@ -8,7 +8,7 @@ namespace FlyMQ.Broker.Transactions;
 /// Keeps a deposed coordinator from ending a producer. A refusal writes nothing, so no follower would contradict it,
 /// and the successor may know the producer better. Any thread.
 /// </summary>
-internal sealed class LeadershipCheck(IMetadataQuorum metadata, TimeProvider time)
+public sealed class LeadershipCheck(IMetadataQuorum metadata, TimeProvider time)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 

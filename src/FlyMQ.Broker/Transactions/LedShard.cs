@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Protocol;
@@ -163,8 +164,8 @@ internal sealed class LedShard : ITransactionListener, IShardOwner
 /// <summary>The sender of a question to a shard.</summary>
 /// <param name="Network">The client's address; null for another node.</param>
 /// <param name="Bytes">The memory that the question keeps while it waits.</param>
-internal readonly record struct Asker(IPAddress? Network, long Bytes, CancellationToken Abandoned)
+public readonly record struct Asker(IPAddress? Network, long Bytes, CancellationToken Abandoned)
 {
-    public static Asker Of(Dispatch.RequestContext request) =>
+    public static Asker Of(RequestContext request) =>
         new(request.Client.Network, request.MemoryBytes, request.Aborted);
 }

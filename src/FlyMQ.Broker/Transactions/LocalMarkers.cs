@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
@@ -9,7 +9,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Writes a transaction's marker to partitions that this node leads. Any thread.</summary>
-internal sealed class LocalMarkers(PartitionSet partitions, GroupCoordinator groups, IMetadataQuorum metadata)
+public sealed class LocalMarkers(PartitionSet partitions, GroupCoordinator groups, IMetadataQuorum metadata)
 {
     /// <summary>Below the time that another node waits for the answer. The coordinator repeats the marker.</summary>
     private const int CommitTimeoutMs = 2500;

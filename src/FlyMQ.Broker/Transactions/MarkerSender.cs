@@ -1,13 +1,13 @@
 using System.Buffers;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Brings a transaction's marker to the leaders of its partitions, wherever they are. Any thread.</summary>
-internal sealed class MarkerSender : IDisposable
+public sealed class MarkerSender : IDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10),
         LongestPause = TimeSpan.FromMilliseconds(320);

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Sends one kind of request to other nodes, over connections that serve nothing else. Any thread.</summary>
 /// <param name="nodes">Null on a single node.</param>
 /// <param name="noAnswer">Hears of a node that did not answer, and the reason.</param>
-internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, Action<int, string> noAnswer)
+public sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, Action<int, string> noAnswer)
     : IDisposable
 {
     /// <summary>Until calls are multiplexed. A node accepts 128 connections of a peer, for all purposes.</summary>

@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.Transactions;
 
 /// <summary>A partition's leader asks a coordinator whether a producer's transaction includes some partitions.</summary>
 /// <param name="Adds">True under version 2, where the question itself adds them (KIP-890).</param>
-internal sealed record Verification(
+public sealed record Verification(
     string TransactionalId,
     ProducerIdentity Producer,
     IReadOnlyList<(string Topic, int Partition)> Partitions,

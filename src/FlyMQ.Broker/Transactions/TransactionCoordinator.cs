@@ -1,10 +1,12 @@
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Topics;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Transactions;
+using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -16,7 +18,7 @@ namespace FlyMQ.Broker.Transactions;
 /// </summary>
 /// <param name="groups">Shares its view of the topics.</param>
 /// <param name="backlogBytes">The memory of the requests that wait in all shards.</param>
-internal sealed class TransactionCoordinator(
+public sealed class TransactionCoordinator(
     CoordinatorOptions options,
     GroupCoordinator groups,
     ProducerIds ids,

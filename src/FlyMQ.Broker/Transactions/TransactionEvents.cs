@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Log lines of the transaction coordinator (ids 6100–6199).</summary>
-internal sealed partial class TransactionEvents(ILogger logger)
+public sealed partial class TransactionEvents(ILogger logger)
 {
     [LoggerMessage(
         6100,

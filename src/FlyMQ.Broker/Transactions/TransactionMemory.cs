@@ -5,7 +5,7 @@ using FlyMQ.Coordination.Transactions;
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>The budgets that the shards of this node's transaction coordinator share. Any thread.</summary>
-internal sealed class TransactionMemory(TransactionOptions options, TransactionEvents events, TimeProvider time)
+public sealed class TransactionMemory(TransactionOptions options, TransactionEvents events, TimeProvider time)
 {
     private const string Key = "transactions.memory_bytes";
 

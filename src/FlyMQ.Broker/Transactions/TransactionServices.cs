@@ -1,14 +1,15 @@
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Transactions;
 
 /// <summary>Builds and connects this node's parts for transactions, and ends them.</summary>
-internal sealed class TransactionServices : IAsyncDisposable
+public sealed class TransactionServices : IAsyncDisposable
 {
     private readonly MarkerSender _sender;
 

@@ -1,10 +1,9 @@
 using System.Buffers;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Broker.Transactions;
 
@@ -12,7 +11,7 @@ namespace FlyMQ.Broker.Transactions;
 /// Asks a producer's coordinator before a partition takes the first batch of a transaction (KIP-890). Otherwise a late
 /// batch could open a transaction that nobody ends. Any thread.
 /// </summary>
-internal sealed class TransactionVerifier : IDisposable
+public sealed class TransactionVerifier : IDisposable
 {
     private readonly int _nodeId;
     private readonly TransactionCoordinator _coordinator;

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using FlyMQ.Base.Platforms;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Files.Platforms;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Audit;

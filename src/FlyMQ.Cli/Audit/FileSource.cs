@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Audit;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Audit;

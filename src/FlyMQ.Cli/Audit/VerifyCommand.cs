@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using FlyMQ.Base.Files;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 

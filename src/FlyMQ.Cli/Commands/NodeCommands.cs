@@ -1,8 +1,8 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Commands;
 

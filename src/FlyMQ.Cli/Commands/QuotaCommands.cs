@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Configs;
 
 namespace FlyMQ.Cli.Commands;

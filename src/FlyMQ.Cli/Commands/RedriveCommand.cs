@@ -1,7 +1,7 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Commands;

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Commands;
 

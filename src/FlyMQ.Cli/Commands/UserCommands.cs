@@ -1,10 +1,10 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Commands;
 

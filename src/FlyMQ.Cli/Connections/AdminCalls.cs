@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Connections;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Cli.Connections;
 
@@ -15,7 +16,7 @@ internal sealed class ApiClient : IDisposable
 
     public ApiClient(Uri url, string user, string password)
     {
-        Files.HomeFolder.Ensure();
+        HomeFolder.Ensure();
         _user = user;
         // A proxy may have the API at a path of its own.
         _http.BaseAddress = new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + '/');

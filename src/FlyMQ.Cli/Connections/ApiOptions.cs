@@ -1,5 +1,5 @@
 using System.CommandLine;
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Cli.Connections;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 
 namespace FlyMQ.Cli.Connections;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Cli.Connections;
 

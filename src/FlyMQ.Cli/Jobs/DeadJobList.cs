@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Jobs;
 

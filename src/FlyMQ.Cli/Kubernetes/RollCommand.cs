@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using FlyMQ.Base.Files;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Kubernetes;
 

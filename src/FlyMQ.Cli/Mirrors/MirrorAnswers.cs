@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Mirrors;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Mirrors.Settings;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Mirrors;
 

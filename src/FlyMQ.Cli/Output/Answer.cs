@@ -1,6 +1,6 @@
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Output;
 

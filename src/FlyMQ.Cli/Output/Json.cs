@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Output;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Records;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Parsing;
 

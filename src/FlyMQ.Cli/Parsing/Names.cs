@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Parsing;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
-using FlyMQ.Client.Admin;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cli.Records;

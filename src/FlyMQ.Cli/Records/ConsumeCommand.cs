@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;

@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 

@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 

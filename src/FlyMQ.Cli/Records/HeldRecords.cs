@@ -1,8 +1,8 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;

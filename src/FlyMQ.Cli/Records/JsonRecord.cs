@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cli.Records;

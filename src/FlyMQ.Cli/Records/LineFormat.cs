@@ -1,6 +1,6 @@
 using System.Text;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 

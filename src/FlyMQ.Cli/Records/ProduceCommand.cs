@@ -1,10 +1,9 @@
 using System.CommandLine;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Commands;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Records;
 

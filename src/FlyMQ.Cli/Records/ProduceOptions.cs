@@ -1,6 +1,6 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cli.Records;

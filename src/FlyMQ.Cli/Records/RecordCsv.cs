@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Cli.Records;

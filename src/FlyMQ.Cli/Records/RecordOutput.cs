@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 using FlyMQ.Records;
 
 namespace FlyMQ.Cli.Records;

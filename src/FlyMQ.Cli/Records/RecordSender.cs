@@ -1,7 +1,7 @@
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Records;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Records;
 

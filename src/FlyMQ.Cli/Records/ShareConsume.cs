@@ -1,8 +1,8 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Queues;
 using Microsoft.Extensions.Logging;

@@ -1,12 +1,12 @@
 using System.CommandLine;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Admin.Contracts.Registries;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
 using FlyMQ.Cli.Terminals;
-using FlyMQ.Client.Admin;
-using FlyMQ.Client.Registries;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Schemas;
 

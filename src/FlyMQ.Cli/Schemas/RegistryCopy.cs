@@ -1,8 +1,8 @@
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Admin.Contracts.Registries;
 using FlyMQ.Cli.Connections;
 using FlyMQ.Cli.Output;
-using FlyMQ.Client.Admin;
-using FlyMQ.Client.Registries;
 
 namespace FlyMQ.Cli.Schemas;
 

@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Cli.Output;
 using FlyMQ.Cli.Parsing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Cli.Schemas;
 

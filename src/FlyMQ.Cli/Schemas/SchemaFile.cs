@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Text;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 
 namespace FlyMQ.Cli.Schemas;
 

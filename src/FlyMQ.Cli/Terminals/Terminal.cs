@@ -1,5 +1,5 @@
 using System.Text;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 using Spectre.Console;
 
 namespace FlyMQ.Cli.Terminals;

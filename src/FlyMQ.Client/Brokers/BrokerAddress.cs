@@ -3,7 +3,7 @@ using System.Globalization;
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>The host and port of a broker's listener.</summary>
-internal readonly record struct BrokerAddress(string Host, int Port)
+public readonly record struct BrokerAddress(string Host, int Port)
 {
     /// <summary>Reads a value of <c>bootstrap.servers</c>, such as <c>one:9092,[::1]:9092</c>.</summary>
     /// <exception cref="FormatException">The list is empty, or an entry is no address.</exception>

@@ -11,7 +11,7 @@ namespace FlyMQ.Client.Brokers;
 /// A connection to a broker of FlyMQ or of Apache Kafka, with TLS, a login, and versions that both sides
 /// know. It has one owner, who sends one request at a time, and disposes it after any exception.
 /// </summary>
-internal sealed class BrokerConnection : IDisposable
+public sealed class BrokerConnection : IDisposable
 {
     /// <summary>The first version that names the client's software (KIP-511).</summary>
     private const short GreetingVersion = 3;

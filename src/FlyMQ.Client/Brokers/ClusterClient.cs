@@ -7,7 +7,7 @@ namespace FlyMQ.Client.Brokers;
 /// Asks what any broker of a cluster can tell: leaders and coordinators. It keeps one connection. When that fails, it
 /// tries the other brokers that it has heard of, and the bootstrap servers. Safe to use from any thread.
 /// </summary>
-internal sealed class ClusterClient(BrokerAddress[] bootstrap, ConnectionSettings settings) : IDisposable
+public sealed class ClusterClient(BrokerAddress[] bootstrap, ConnectionSettings settings) : IDisposable
 {
     /// <summary>The first version of Metadata that tells what a user may do with a topic (KIP-430).</summary>
     public const short RightsSince = 8;

@@ -6,7 +6,7 @@ namespace FlyMQ.Client.Brokers;
 /// <param name="Timeout">Of one request, beyond the time that it asks the broker to wait.</param>
 /// <param name="Tls">Null for plain text.</param>
 /// <param name="Login">Null for a listener without SASL.</param>
-internal sealed record ConnectionSettings(string ClientId, TimeSpan Timeout, TlsClient? Tls, ILogin? Login)
+public sealed record ConnectionSettings(string ClientId, TimeSpan Timeout, TlsClient? Tls, ILogin? Login)
 {
     /// <summary>A larger answer is refused unread.</summary>
     public int MaxAnswerBytes { get; init; } = 256 << 20;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>A mechanism of SASL with its credentials. Several connections may use it at once.</summary>
-internal interface ILogin
+public interface ILogin
 {
     /// <returns>How long the login holds (KIP-368), in milliseconds. 0 means for ever.</returns>
     /// <exception cref="RefusedException">The login is refused.</exception>

@@ -5,7 +5,7 @@ namespace FlyMQ.Client.Brokers;
 /// <summary>
 /// A failure that trying again does not mend. Failures that may pass are an <see cref="IOException"/> instead.
 /// </summary>
-internal sealed class RefusedException(Refusal refusal, string message, Exception? cause = null)
+public sealed class RefusedException(Refusal refusal, string message, Exception? cause = null)
     : Exception(message, cause)
 {
     public Refusal Refusal => refusal;
@@ -43,7 +43,7 @@ internal sealed class RefusedException(Refusal refusal, string message, Exceptio
         };
 }
 
-internal enum Refusal
+public enum Refusal
 {
     /// <summary>The broker does not accept the client's login, or the client does not trust the broker.</summary>
     Authentication,

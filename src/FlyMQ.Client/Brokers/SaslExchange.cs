@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Security;
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>The requests of one login, whatever its mechanism. An error in an answer is thrown.</summary>
-internal sealed class SaslExchange(BrokerConnection connection, string mechanism, string user)
+public sealed class SaslExchange(BrokerConnection connection, string mechanism, string user)
 {
     private string Action => $"log in at {connection.Address} as {user} with {mechanism}";
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace FlyMQ.Client.Brokers;
 
 /// <summary>Logs in with a password, by PLAIN (RFC 4616) or SCRAM.</summary>
-internal sealed class SaslLogin(string mechanism, string user, string password) : ILogin
+public sealed class SaslLogin(string mechanism, string user, string password) : ILogin
 {
     public const string Plain = "PLAIN",
         ScramSha256 = "SCRAM-SHA-256",

@@ -7,7 +7,7 @@ namespace FlyMQ.Client.Brokers;
 /// <summary>The client's side of TLS. It checks the broker's chain and name. Like Kafka's clients, it checks no revocation.</summary>
 /// <param name="authorities">The certificates to trust. If it is empty, the roots of the machine are trusted.</param>
 /// <param name="own">The certificate to show, if any.</param>
-internal sealed class TlsClient(X509Certificate2Collection authorities, SslStreamCertificateContext? own)
+public sealed class TlsClient(X509Certificate2Collection authorities, SslStreamCertificateContext? own)
 {
     /// <summary>False accepts a trusted certificate for any name.</summary>
     public bool ChecksHostName { get; init; } = true;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Coordination.Groups;
 
 /// <summary>When a consumer last committed, and how long it usually waits between two commits.</summary>
-internal struct CommitTimes
+public struct CommitTimes
 {
     private long? _lastMs;
     private long? _gapMs;

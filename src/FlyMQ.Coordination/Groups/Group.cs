@@ -6,7 +6,7 @@ namespace FlyMQ.Coordination.Groups;
 /// The part of a group that is the same for every protocol: what its shard needs to store it, to charge it, and to
 /// report on it. Touched by the shard's owner only.
 /// </summary>
-internal abstract class Group(string id, Func<string, GroupCounters> countersOf, MemoryAccount assignmentMemory)
+public abstract class Group(string id, Func<string, GroupCounters> countersOf, MemoryAccount assignmentMemory)
 {
     /// <summary>The protocol type of groups whose members read topics.</summary>
     public const string ConsumerProtocol = "consumer";

@@ -7,7 +7,7 @@ namespace FlyMQ.Coordination.Groups;
 /// <param name="ExpirySeconds">The time until the first offset expires; null while the group has members.</param>
 /// <param name="WithoutMember">The commits of consumers that assign their partitions themselves.</param>
 /// <param name="Changes">Oldest first.</param>
-internal sealed record GroupActivity(
+public sealed record GroupActivity(
     GroupState State,
     double StateSeconds,
     double? ExpirySeconds,
@@ -20,18 +20,18 @@ internal sealed record GroupActivity(
 /// <param name="AgeSeconds">The time since it joined, or since this node loaded it.</param>
 /// <param name="Commits">Null before its first commit.</param>
 /// <param name="IsAwaited">True if a rebalance waits for it.</param>
-internal sealed record MemberActivity(string Id, double AgeSeconds, CommitPace? Commits, bool IsAwaited);
+public sealed record MemberActivity(string Id, double AgeSeconds, CommitPace? Commits, bool IsAwaited);
 
 /// <param name="AgeSeconds">The time since the last commit.</param>
 /// <param name="GapSeconds">The usual time between two commits.</param>
-internal sealed record CommitPace(double AgeSeconds, double GapSeconds);
+public sealed record CommitPace(double AgeSeconds, double GapSeconds);
 
 /// <param name="AgeSeconds">The time since it was last committed, perhaps with the same value.</param>
-internal readonly record struct OffsetActivity(string Topic, int Partition, long Offset, double AgeSeconds);
+public readonly record struct OffsetActivity(string Topic, int Partition, long Offset, double AgeSeconds);
 
 /// <summary>Something that a member did, and that makes a group rebalance.</summary>
 /// <param name="Reason">The client's own words (KIP-800).</param>
-internal sealed record MemberChange(
+public sealed record MemberChange(
     MemberChangeKind Kind,
     double AgeSeconds,
     string ClientId,
@@ -40,7 +40,7 @@ internal sealed record MemberChange(
 );
 
 /// <summary>Nodes send each other these numbers.</summary>
-internal enum MemberChangeKind
+public enum MemberChangeKind
 {
     Joined = 1,
     Left = 2,

@@ -3,7 +3,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination.Groups;
 
 /// <summary>Remembers what each group of a shard was last charged in one <see cref="GroupMemory"/>. Used by the shard's owner only.</summary>
-internal sealed class GroupCharges(GroupMemory memory)
+public sealed class GroupCharges(GroupMemory memory)
 {
     private readonly Dictionary<string, (long Bytes, string Payer)> _ofGroup = new(StringComparer.Ordinal);
 

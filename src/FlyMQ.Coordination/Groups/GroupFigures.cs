@@ -33,10 +33,10 @@ public sealed record GroupFigures
     public required IReadOnlyList<(string Topic, int Partition)> Uncommitted { get; init; }
 
     /// <summary>Null unless it is a share group. Such a group finishes records in any order, so its offsets do not tell their age.</summary>
-    internal IReadOnlyDictionary<TopicIdPartition, OldestRecords>? Oldest { get; init; }
+    public IReadOnlyDictionary<TopicIdPartition, OldestRecords>? Oldest { get; init; }
 
     /// <summary>Null unless it is a share group.</summary>
-    internal IReadOnlyDictionary<TopicIdPartition, QueueStanding>? Standings { get; init; }
+    public IReadOnlyDictionary<TopicIdPartition, QueueStanding>? Standings { get; init; }
 
     public long Rebalances => Counters.Rebalances;
 }

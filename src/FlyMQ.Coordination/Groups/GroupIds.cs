@@ -1,7 +1,7 @@
 namespace FlyMQ.Coordination.Groups;
 
 /// <summary>The limits on the ids of groups.</summary>
-internal static class GroupIds
+public static class GroupIds
 {
     /// <summary>
     /// The most characters of a new group's id. The shard keeps the id as long as the group, and each record has it.

@@ -92,7 +92,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
         return false;
     }
 
-    internal void Change(long bytes, string payer)
+    public void Change(long bytes, string payer)
     {
         if (bytes == 0)
         {
@@ -106,7 +106,7 @@ public sealed class GroupMemory(long limit, Action? refused = null)
     }
 
     /// <summary>True if a payer holds more than an equal part of some bytes, among all payers that hold any.</summary>
-    internal bool IsAbovePartOf(long bytes, string payer)
+    public bool IsAbovePartOf(long bytes, string payer)
     {
         lock (_lock)
         {

@@ -27,9 +27,9 @@ public sealed record GroupOptions
 
     public long OffsetsRetentionMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
-    internal ConsumerGroupOptions Consumer { get; init; } = new();
+    public ConsumerGroupOptions Consumer { get; init; } = new();
 
-    internal ShareGroupOptions Share { get; init; } = new();
+    public ShareGroupOptions Share { get; init; } = new();
 
     /// <summary>The options for each of so many shards. With more than the usual number, each gets fewer <see cref="UnusedBytes"/>, but keeps room for some ordinary ids.</summary>
     public GroupOptions ForOneOf(int shards) => this with { UnusedBytes = (int)Math.Min(UnusedBytes, Math.Max(16 << 10, (long)UsualShards * UnusedBytes / Math.Max(1, shards))) };

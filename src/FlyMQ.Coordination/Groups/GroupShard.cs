@@ -63,7 +63,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         _newId = newId;
         ConsumerOptionsOf = _ => options.Consumer;
         ShareOptionsOf = _ => options.Share;
-        Shares = new ShareGroups(_groups, new ShareHeartbeats(_members.Account, _classic.Changes), offsetMemory, NewShareGroup, id => _changed.Add(id), newId);
+        Shares = new ShardShares(_groups, new ShareHeartbeats(_members.Account, _classic.Changes), offsetMemory, NewShareGroup, id => _changed.Add(id), newId);
     }
 
     public IReadOnlyCollection<string> Entries => _groups.Keys;
@@ -73,17 +73,17 @@ public sealed partial class GroupShard : ICoordinatorShard
     public long MemoryBytes => _members.Bytes + _assignments.Bytes + _offsets.MemoryBytes + _offsets.Pending.MemoryBytes + Shares.Charges.Bytes;
 
     /// <summary>Gives the settings that hold for a consumer group now.</summary>
-    internal Func<string, ConsumerGroupOptions> ConsumerOptionsOf { get; init; }
+    public Func<string, ConsumerGroupOptions> ConsumerOptionsOf { get; init; }
 
     /// <summary>The same for a share group.</summary>
-    internal Func<string, ShareGroupOptions> ShareOptionsOf { get; init; }
+    public Func<string, ShareGroupOptions> ShareOptionsOf { get; init; }
 
-    internal ShareGroups Shares { get; }
+    public ShardShares Shares { get; }
 
     /// <summary>The classic groups.</summary>
     internal IReadOnlyCollection<ClassicGroup> Groups => [.. _groups.Values.OfType<ClassicGroup>()];
 
-    internal CommittedOffsets Offsets => _offsets;
+    public CommittedOffsets Offsets => _offsets;
 
     public void Join(JoinRequest request, Action<JoinGroupResponse> reply, Effects effects, ShardContext context)
     {
@@ -146,7 +146,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     }
 
     /// <inheritdoc cref="Heartbeats.Look"/>
-    internal HeartbeatLook LookAt(MemberHeartbeat beat, ShardContext context)
+    public HeartbeatLook LookAt(MemberHeartbeat beat, ShardContext context)
     {
         var group = _groups.GetValueOrDefault(beat.Request.GroupId) as ConsumerGroup;
         var look = Heartbeats.Look(group, beat, context);
@@ -155,7 +155,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     }
 
     /// <summary>Decides on a well-formed ConsumerGroupHeartbeat. A member that joins creates its group, or converts a classic one.</summary>
-    internal ConsumerGroupHeartbeatResponse Heartbeat(MemberHeartbeat beat, Effects effects, ShardContext context)
+    public ConsumerGroupHeartbeatResponse Heartbeat(MemberHeartbeat beat, Effects effects, ShardContext context)
     {
         var groupId = beat.Request.GroupId;
         var group = _groups.GetValueOrDefault(groupId);
@@ -185,7 +185,7 @@ public sealed partial class GroupShard : ICoordinatorShard
         Leave(groupId, leaving, reason: null, effects, context);
 
     /// <summary>The same with the reason that the client has given (KIP-800).</summary>
-    internal ErrorCode[] Leave(string groupId, IReadOnlyList<(string MemberId, string? InstanceId)> leaving, string? reason, Effects effects, ShardContext context)
+    public ErrorCode[] Leave(string groupId, IReadOnlyList<(string MemberId, string? InstanceId)> leaving, string? reason, Effects effects, ShardContext context)
     {
         if (!_groups.TryGetValue(groupId, out var group) || group is ShareGroup)
         {
@@ -234,7 +234,7 @@ public sealed partial class GroupShard : ICoordinatorShard
     public bool HasMember(string entry, string member) => _groups.GetValueOrDefault(entry)?.HasMember(member) == true;
 
     /// <summary>The error for a member of a consumer group that may not fetch its offsets now.</summary>
-    internal ErrorCode FetchProblem(string groupId, string? memberId, int memberEpoch) =>
+    public ErrorCode FetchProblem(string groupId, string? memberId, int memberEpoch) =>
         _groups.GetValueOrDefault(groupId) is ConsumerGroup group ? MemberIdentity.FetchProblem(group.Stored, memberId, memberEpoch) : ErrorCode.None;
 
     /// <summary>The offsets of a group, to be read during the decision. Null when it has committed nothing.</summary>
@@ -297,11 +297,11 @@ public sealed partial class GroupShard : ICoordinatorShard
     public IEnumerable<(string GroupId, string ProtocolType, GroupState State)> List() => _groups.Values.Select(g => (g.Id, g.ProtocolType ?? "", g.State));
 
     /// <summary>Every group as ListGroups shows it.</summary>
-    internal List<ListGroupsResponse.ListedGroup> Listed() =>
+    public List<ListGroupsResponse.ListedGroup> Listed() =>
         [.. _groups.Values.Select(g => new ListGroupsResponse.ListedGroup { GroupId = g.Id, ProtocolType = g.ProtocolType ?? "", GroupState = g.StateName, GroupType = g.Kind })];
 
     /// <summary>A group's <see cref="Group.Kind"/>; null when there is no such group.</summary>
-    internal string? KindOf(string groupId) => _groups.GetValueOrDefault(groupId)?.Kind;
+    public string? KindOf(string groupId) => _groups.GetValueOrDefault(groupId)?.Kind;
 
     /// <summary>Every group in numbers.</summary>
     public IReadOnlyList<GroupFigures> Figures() => [.. _groups.Values.Select(FiguresOf)];
@@ -311,13 +311,13 @@ public sealed partial class GroupShard : ICoordinatorShard
         _groups.TryGetValue(groupId, out var group) ? (FiguresOf(group), group.Assigned) : null;
 
     /// <returns>Null when there is no such group.</returns>
-    internal GroupActivity? ActivityOf(string groupId, ShardContext context) =>
+    public GroupActivity? ActivityOf(string groupId, ShardContext context) =>
         _groups.TryGetValue(groupId, out var group)
             ? group.Activity(_offsets.Of(groupId), group.IsEmpty ? _offsets.FirstExpiry(groupId, group.EmptySinceMs) : null, _classic.Changes, context)
             : null;
 
     /// <returns>Null when there is no such consumer group.</returns>
-    internal ConsumerGroupDescribeResponse.DescribedGroup? DescribeConsumerGroup(string groupId, ShardContext context) =>
+    public ConsumerGroupDescribeResponse.DescribedGroup? DescribeConsumerGroup(string groupId, ShardContext context) =>
         _groups.GetValueOrDefault(groupId) is ConsumerGroup group ? Descriptions.Of(group, context.Topics) : null;
 
     /// <returns>Null when there is no such classic group.</returns>
@@ -518,7 +518,7 @@ public sealed partial class GroupShard : ICoordinatorShard
 
         if (group is ShareGroup share)
         {
-            ShareGroups.Upkeep(share, effects, context);
+            ShardShares.Upkeep(share, effects, context);
             return;
         }
 

@@ -4,7 +4,7 @@ namespace FlyMQ.Coordination.Groups;
 /// The last joins and departures in all groups of a shard. They share one bounded queue, because a group without members
 /// is charged no memory. Used by the shard's owner only.
 /// </summary>
-internal sealed class MemberChanges
+public sealed class MemberChanges
 {
     private const int Capacity = 256,
         MaxTextLength = 100;

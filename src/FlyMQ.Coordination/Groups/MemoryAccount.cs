@@ -4,7 +4,7 @@ namespace FlyMQ.Coordination.Groups;
 /// One shard's use of a <see cref="GroupMemory"/>. A decision reserves what it expects to need, so that no other shard can take it. The real charge comes later, and is paid from that reservation.
 /// Used by the shard's owner only.
 /// </summary>
-internal sealed class MemoryAccount(GroupMemory memory)
+public sealed class MemoryAccount(GroupMemory memory)
 {
     private long _reserved;
     private string _payer = "";

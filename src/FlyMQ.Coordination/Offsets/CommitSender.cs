@@ -7,5 +7,5 @@ namespace FlyMQ.Coordination.Offsets;
 public readonly record struct CommitSender(long ConnectionId, long BusySince, bool HasGone)
 {
     /// <summary>True for a version of OffsetCommit from before member epochs (KIP-848).</summary>
-    internal bool KnowsOnlyGenerations { get; init; }
+    public bool KnowsOnlyGenerations { get; init; }
 }

@@ -10,7 +10,7 @@ namespace FlyMQ.Coordination.Offsets;
 /// The committed offsets of all groups of a shard, whatever protocol a group speaks. Decisions say which records to append; only <see cref="Apply"/> and
 /// <see cref="Forget"/> change what is kept. Touched by the shard's owner only.
 /// </summary>
-internal sealed class CommittedOffsets(GroupOptions options, MemoryAccount memory)
+public sealed class CommittedOffsets(GroupOptions options, MemoryAccount memory)
 {
     /// <summary>The numbers of a committed offset, in its key and its value.</summary>
     private const int MinRecordBytes = 40;

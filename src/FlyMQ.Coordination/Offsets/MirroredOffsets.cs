@@ -7,7 +7,7 @@ namespace FlyMQ.Coordination.Offsets;
 /// <param name="TopicId">The id of the topic here.</param>
 /// <param name="Copied">The partition's high watermark here.</param>
 /// <param name="Replaces">An offset here that was known before the source was asked. Only that one is moved back.</param>
-internal sealed record MirroredOffset(
+public sealed record MirroredOffset(
     string Topic,
     Guid TopicId,
     int Partition,
@@ -19,11 +19,11 @@ internal sealed record MirroredOffset(
 
 /// <summary>An offset here that has stayed: it is further than the source's, or a client has committed it here.</summary>
 /// <param name="IsMirrored">False if a client of this cluster has committed it.</param>
-internal sealed record OffsetAhead(string Topic, int Partition, long Offset, bool IsMirrored);
+public sealed record OffsetAhead(string Topic, int Partition, long Offset, bool IsMirrored);
 
 /// <param name="Error">NON_EMPTY_GROUP for a group that has members here. Its list then has what it would have taken.</param>
 /// <param name="OvertakenBy">The highest stamp of a share group's positions, if that is above the reading's.</param>
-internal sealed record MirroredCommit(
+public sealed record MirroredCommit(
     string Group,
     ErrorCode Error,
     IReadOnlyList<OffsetAhead> Ahead,
@@ -31,7 +31,7 @@ internal sealed record MirroredCommit(
 );
 
 /// <summary>Decides which of a source's offsets a group takes. It runs in the group's shard, so no member joins meanwhile.</summary>
-internal static class MirroredOffsets
+public static class MirroredOffsets
 {
     /// <param name="offsets">Of topics that are still being copied.</param>
     public static MirroredCommit Commit(

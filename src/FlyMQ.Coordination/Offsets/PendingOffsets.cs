@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Offsets;
 /// The offsets of a shard's groups that wait for the marker of their transaction (KIP-98, KIP-447). Touched by the
 /// shard's owner only.
 /// </summary>
-internal sealed class PendingOffsets(MemoryAccount memory)
+public sealed class PendingOffsets(MemoryAccount memory)
 {
     /// <summary>The memory of a pending offset in both tables, without its texts.</summary>
     private const int EntryBytes = 800;

@@ -50,7 +50,7 @@ public sealed class TransactionShard : ICoordinatorShard
     public long MemoryBytes { get; private set; }
 
     /// <summary>The transactions that are committed, and may lack some markers.</summary>
-    internal int Committing { get; private set; }
+    public int Committing { get; private set; }
 
     public IEnumerable<(string Id, TransactionState State)> All =>
         _entries.Select(entry => (entry.Key, entry.Value.State));

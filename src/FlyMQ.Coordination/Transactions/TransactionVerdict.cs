@@ -8,7 +8,7 @@ namespace FlyMQ.Coordination.Transactions;
 public readonly record struct TransactionVerdict(ErrorCode Error, ProducerIdentity Producer, long Number = 0)
 {
     /// <summary>Only the client can end this CONCURRENT_TRANSACTIONS, so its request must not wait in the broker.</summary>
-    internal bool WaitsForClient { get; init; }
+    public bool WaitsForClient { get; init; }
 
     public static TransactionVerdict Refused(ErrorCode error) => new(error, ProducerIdentity.None);
 }

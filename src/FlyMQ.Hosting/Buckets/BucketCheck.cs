@@ -4,7 +4,7 @@ using FlyMQ.Tiering;
 namespace FlyMQ.Hosting.Buckets;
 
 /// <summary>Does everything once that tiered storage does, with two small objects of its own.</summary>
-internal static class BucketCheck
+public static class BucketCheck
 {
     /// <summary>AWS refuses requests at 15 minutes, and the ages of objects decide when they may go.</summary>
     private static readonly TimeSpan MaxSkew = TimeSpan.FromMinutes(5);

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Hosting.Buckets;

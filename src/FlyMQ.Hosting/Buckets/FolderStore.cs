@@ -1,6 +1,7 @@
 using System.Threading.Channels;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Base.Threads;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Hosting.Buckets;
@@ -9,7 +10,7 @@ namespace FlyMQ.Hosting.Buckets;
 /// A bucket in a folder, which several nodes may share through NFS. A dead mount holds a thread for as long as it likes.
 /// So each call has a thread of its own, their number is limited, and a caller stops waiting at its time limit.
 /// </summary>
-internal sealed class FolderStore : IObjectStore
+public sealed class FolderStore : IObjectStore
 {
     public const int MaxThreads = 32;
 

@@ -6,7 +6,7 @@ using FlyMQ.Tiering.Formats;
 namespace FlyMQ.Hosting.Buckets;
 
 /// <summary>Finds out whether a node's settings name the place where its cluster has its records. It only reads.</summary>
-internal static class OwnObjects
+public static class OwnObjects
 {
     /// <param name="image">That of the node's data folder.</param>
     /// <returns>Null if they do, or if the cluster has no records in any bucket.</returns>

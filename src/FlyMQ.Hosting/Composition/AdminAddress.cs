@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
-using FlyMQ.Admin.Http;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Files;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Http;
 using FlyMQ.Security.Audit.Reading;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Composition;
 

@@ -1,27 +1,25 @@
 using System.Collections.Immutable;
 using System.Net;
-using FlyMQ.Tiering;
-using FlyMQ.Broker.Tiering;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Broker.Mirroring;
 using FlyMQ.Admin.Api;
 using FlyMQ.Admin.Balancing;
-using FlyMQ.Admin.Http;
-using FlyMQ.Admin.Mirrors;
 using FlyMQ.Admin.Nodes;
-using FlyMQ.Admin.Registry;
 using FlyMQ.Admin.Routes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Admin.Trails;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
+using FlyMQ.Http;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Mirroring;
+using FlyMQ.Mirroring.Source;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Meters;
 using FlyMQ.Observability.Metrics;
@@ -30,24 +28,27 @@ using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Observability.Process;
 using FlyMQ.Observability.Prometheus;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Records;
+using FlyMQ.Registry;
+using FlyMQ.Registry.RecordChecks;
+using FlyMQ.Registry.Routes;
+using FlyMQ.Replication.Local;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Sasl;
-using FlyMQ.Server.Health;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
+using FlyMQ.ShareGroups;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
+using FlyMQ.Tiering;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Hosting.Composition;
 
 /// <summary>Puts a broker together: metadata quorum, log store, then what serves clients. The only place that knows all layers.</summary>
-internal sealed class BrokerHost : IRunningBroker
+public sealed class BrokerHost : IRunningBroker
 {
     /// <summary>How long the end of the process waits for those who send things, together; each has a bound of its own within it.</summary>
     private static readonly TimeSpan ExportersBound = TimeSpan.FromSeconds(3);
@@ -175,7 +176,7 @@ internal sealed class BrokerHost : IRunningBroker
         _logs?.GiveBackMemory();
     }
 
-    public IReadOnlyList<Broker.Dispatch.SlowRequest> SlowestRequests() => _broker.SlowRequests.Slowest();
+    public IReadOnlyList<SlowRequest> SlowestRequests() => _broker.SlowRequests.Slowest();
 
     public async Task StopAsync(CancellationToken cancellation)
     {
@@ -306,7 +307,7 @@ internal sealed class BrokerHost : IRunningBroker
             HasKeptFormat = () => identity.TryMarkCurrent(_metadata.Image),
         };
         LogStore Open(Func<TopicIdPartition, string?> topicOf) => LogStore.Open(
-            _files, storage, id => Broker.Topics.TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
+            _files, storage, id => TopicConfigMapping.OfFoundLog(configs, _metadata.Image, id), time,
             loggers.CreateLogger("FlyMQ.Storage"), watch.Recovery, topicOf, cancellation);
         var hasCrashed = !_files.FileExists(LogStore.FilesIn(options.DataDir).CleanShutdown);
         var replicas = generation is null ? null : new ReplicaStore(_nodeId, _metadata, _files, options.DataDir, time, loggers.CreateLogger("FlyMQ.Replication"));

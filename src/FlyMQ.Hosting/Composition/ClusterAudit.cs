@@ -1,8 +1,8 @@
-using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Trails;
-using FlyMQ.Files;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Base.Files;
+using FlyMQ.Http;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
 
 namespace FlyMQ.Hosting.Composition;
 

@@ -6,4 +6,4 @@ namespace FlyMQ.Hosting.Composition;
 /// Marks a broker that runs in another program's process. Such a broker does not watch the process' memory, forces no
 /// collection, publishes no meter, and has threads of its own.
 /// </summary>
-internal sealed record Embedding(ProduceDecorator? AroundProduce);
+public sealed record Embedding(ProduceDecorator? AroundProduce);

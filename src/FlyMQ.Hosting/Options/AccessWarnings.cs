@@ -1,5 +1,5 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using FlyMQ.Hosting.Options;
+using FlyMQ.Broker.Network;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>The address of the admin API.</summary>
 public sealed record AdminOptions

@@ -1,5 +1,4 @@
 using FlyMQ.Security.Audit;
-using FlyMQ.Server.Options;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

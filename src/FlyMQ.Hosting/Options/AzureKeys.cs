@@ -4,7 +4,7 @@ using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
 
-internal static class AzureKeys
+public static class AzureKeys
 {
     public static readonly OptionSection Section = new(
         "tiering.azure",

@@ -1,20 +1,24 @@
-using FlyMQ.Broker.Cluster;
-using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
-using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Network.Tls;
+using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Broker.Topics;
-using FlyMQ.Hosting.Options;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Partitions;
-using FlyMQ.Security.Bearer;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Replication.Cluster;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
+using FlyMQ.Security.Bearer;
 using FlyMQ.Security.Sasl;
 using FlyMQ.Storage;
+using FlyMQ.Tiering;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>The configuration of a broker, as the records that its layers take. <c>new()</c> has every default.</summary>
 public sealed record BrokerOptions
@@ -100,12 +104,12 @@ public sealed record BrokerOptions
 
     public LogStoreOptions Storage { get; init; }
 
-    internal Tiering.TieringOptions Tiering { get; init; }
+    internal TieringOptions Tiering { get; init; }
 
-    internal Tiering.BucketOptions Bucket { get; init; }
+    public BucketOptions Bucket { get; init; }
 
     /// <summary>Reaches <see cref="Bucket"/>. The program supplies it, so that a library needs no SDK. Null if it cannot.</summary>
-    internal Func<Tiering.BucketOptions, Tiering.IObjectStore>? OpenBucket { get; init; }
+    public Func<BucketOptions, IObjectStore>? OpenBucket { get; init; }
 
     public AuditOptions Audit { get; init; }
 
@@ -142,13 +146,13 @@ public sealed record BrokerOptions
 
     public AdminOptions Admin { get; init; }
 
-    internal SchemaOptions Schemas { get; init; }
+    public SchemaOptions Schemas { get; init; }
 
     /// <summary>This configuration under Kafka's names, for DescribeConfigs: what was set, and where our default is not Kafka's.</summary>
     public IReadOnlyDictionary<string, string> KafkaBrokerConfigs { get; init; }
 }
 
-internal static class BrokerKeys
+public static class BrokerKeys
 {
     public static readonly OptionSection Section = new("", "The broker itself.");
 

@@ -3,7 +3,7 @@ using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
 
-internal static class BucketKeys
+public static class BucketKeys
 {
     public static readonly OptionSection Section = new("tiering.s3", "A bucket at AWS, or in any store with S3's API.");
 

@@ -1,8 +1,8 @@
-using FlyMQ.Broker.Telemetry;
-using FlyMQ.Hosting.Options;
+using FlyMQ.Broker.ClientMetrics;
+using FlyMQ.Observability.Otlp;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>Options of the metrics that clients push (KIP-714).</summary>
 public sealed record ClientMetricsOptions

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Net;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Broker.Network;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
 
-internal static class ClusterKeys
+public static class ClusterKeys
 {
     public const string HowToMakeSecret = "\"flymq cluster secret\" prints a new one";
 

@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Network;
 
 namespace FlyMQ.Hosting.Options;
 

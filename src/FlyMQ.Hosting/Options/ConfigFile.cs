@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>A configuration file as text: comments and trailing commas are allowed.</summary>
-internal sealed class ConfigFile(string path, byte[] content)
+public sealed class ConfigFile(string path, byte[] content)
 {
     private byte[] _utf8 = [];
 

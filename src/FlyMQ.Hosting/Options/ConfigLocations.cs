@@ -1,9 +1,9 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>The places of the configuration file.</summary>
-internal static class ConfigLocations
+public static class ConfigLocations
 {
     public const string Variable = "FLYMQ_CONFIG";
 

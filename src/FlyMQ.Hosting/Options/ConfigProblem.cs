@@ -5,7 +5,7 @@ namespace FlyMQ.Hosting.Options;
 /// <param name="Value">As it was written; null when there is none.</param>
 /// <param name="Source">The place of the setting: <c>flymq.json:3:5</c>, <c>flag</c>, <c>environment FLYMQ_…</c>.</param>
 /// <param name="What">The problem, and the accepted values.</param>
-internal sealed record ConfigProblem(string Key, string? Value, string Source, string What)
+public sealed record ConfigProblem(string Key, string? Value, string Source, string What)
 {
     private const int LongestShown = 200;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
-using FlyMQ.Server.Options;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Hosting.Options;
 
@@ -8,7 +7,7 @@ namespace FlyMQ.Hosting.Options;
 /// Lowers defaults on a small disk. Otherwise the reserve or the journal would leave no room for records, and clients could make the audit trail fill the disk. A value that the operator has
 /// set is never changed.
 /// </summary>
-internal static class DiskDefaults
+public static class DiskDefaults
 {
     private const long Mebi = 1 << 20;
 

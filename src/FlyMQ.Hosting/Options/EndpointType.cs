@@ -2,7 +2,7 @@ namespace FlyMQ.Hosting.Options;
 
 /// <summary>The address of a store.</summary>
 /// <param name="mayNameAccount">It may have one folder, as Azure's emulator needs.</param>
-internal sealed class EndpointType(bool mayNameAccount) : OptionType<string?>
+public sealed class EndpointType(bool mayNameAccount) : OptionType<string?>
 {
     public override OptionForm Form => OptionForm.Text;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Coordination.Groups;
 using static FlyMQ.Hosting.Options.OptionTypes;
 

@@ -1,10 +1,11 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Health;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
 
-internal static class HealthKeys
+public static class HealthKeys
 {
     private static readonly HealthOptions Default = new();
 

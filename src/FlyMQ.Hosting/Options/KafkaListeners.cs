@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
+using FlyMQ.Broker.Network;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

@@ -1,7 +1,6 @@
-using FlyMQ.Broker;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

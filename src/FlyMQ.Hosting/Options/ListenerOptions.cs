@@ -1,8 +1,8 @@
 using FlyMQ.Broker.Network;
-using FlyMQ.Hosting.Options;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>One named listener.</summary>
 /// <param name="Advertised">The address that clients of this listener are told to connect to.</param>

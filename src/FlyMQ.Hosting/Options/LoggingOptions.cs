@@ -1,8 +1,7 @@
-using FlyMQ.Hosting.Options;
 using Microsoft.Extensions.Logging;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>Options of the broker's log.</summary>
 public sealed record LoggingOptions
@@ -11,7 +10,7 @@ public sealed record LoggingOptions
 
     public LogFormat Format { get; init; } = LoggingKeys.Format.Default;
 
-    internal bool ToStandardOutput { get; init; } = LoggingKeys.Stdout.Default;
+    public bool ToStandardOutput { get; init; } = LoggingKeys.Stdout.Default;
 
     internal static LoggingOptions From(OptionValues values) =>
         new() { Level = values.Get(LoggingKeys.Level), Format = values.Get(LoggingKeys.Format), ToStandardOutput = values.Get(LoggingKeys.Stdout) };

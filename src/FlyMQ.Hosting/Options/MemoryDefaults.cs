@@ -1,5 +1,4 @@
 using System.Globalization;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

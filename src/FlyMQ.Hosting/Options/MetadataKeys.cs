@@ -1,6 +1,6 @@
 using System.Net;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Network;
+using FlyMQ.Quorum.Raft;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

@@ -1,9 +1,9 @@
-using FlyMQ.Hosting.Options;
+using FlyMQ.Broker.Network;
 using FlyMQ.Partitions;
 using FlyMQ.Storage;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>Options of the metrics page.</summary>
 public sealed record MetricsOptions
@@ -62,7 +62,7 @@ internal static class MetricsKeys
         "Whether each partition has series of its own. If not, a topic's partitions are summed as the partition `<all>`, and offsets are left out.");
 
     public static readonly OptionKey<LatencyBuckets> LatencyBuckets = Section.Key(
-        "latency_buckets", Buckets, Storage.LatencyBuckets.Default,
+        "latency_buckets", OptionTypes.Buckets, FlyMQ.Storage.LatencyBuckets.Default,
         "The upper ends of the buckets of all latency histograms, in seconds. A last bucket without an end is added. Each bucket is a series per topic, group and stage.");
 
     public static MeasuringLimits Read(OptionValues values) => new()

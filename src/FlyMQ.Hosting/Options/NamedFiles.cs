@@ -1,12 +1,11 @@
 using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security;
 using FlyMQ.Security.Sasl;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>Opens the files that keys name, for <c>flymq config check</c>.</summary>
-internal static class NamedFiles
+public static class NamedFiles
 {
     /// <summary>The files that a start would need and cannot use.</summary>
     /// <param name="config">A configuration without problems.</param>

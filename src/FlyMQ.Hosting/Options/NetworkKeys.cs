@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>A list of IP addresses and networks.</summary>
-internal sealed class NetworksType : OptionType<IReadOnlyList<IPNetwork>>
+public sealed class NetworksType : OptionType<IReadOnlyList<IPNetwork>>
 {
     public override OptionForm Form => OptionForm.Text;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Topics;
 using static FlyMQ.Hosting.Options.OptionTypes;
 

@@ -1,7 +1,7 @@
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>One configuration key, declared once: the file, the environment, flags, help and the documentation all read this.</summary>
-internal abstract class OptionKey(string section, string name, string about)
+public abstract class OptionKey(string section, string name, string about)
 {
     /// <summary><c>storage.sync</c>; keys of the root have no section.</summary>
     public string Name { get; } = section.Length == 0 ? name : $"{section}.{name}";
@@ -55,7 +55,7 @@ internal abstract class OptionKey(string section, string name, string about)
     public override string ToString() => Name;
 }
 
-internal sealed class OptionKey<T>(string section, string name, OptionType<T> type, T @default, string about) : OptionKey(section, name, about)
+public sealed class OptionKey<T>(string section, string name, OptionType<T> type, T @default, string about) : OptionKey(section, name, about)
 {
     public T Default => @default;
 
@@ -84,7 +84,7 @@ internal sealed class OptionKey<T>(string section, string name, OptionType<T> ty
 }
 
 /// <summary>The keys of one section, in the order of their declaration.</summary>
-internal sealed class OptionSection(string name, string about)
+public sealed class OptionSection(string name, string about)
 {
     private readonly List<OptionKey> _keys = [];
 

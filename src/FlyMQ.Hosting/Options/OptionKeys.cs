@@ -1,10 +1,9 @@
 using System.Collections.Frozen;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>Every key there is.</summary>
-internal static class OptionKeys
+public static class OptionKeys
 {
     public static readonly IReadOnlyList<OptionSection> Sections =
     [

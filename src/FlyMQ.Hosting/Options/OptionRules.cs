@@ -1,7 +1,7 @@
 using System.Globalization;
+using FlyMQ.Broker.Network;
 using FlyMQ.Security;
 using FlyMQ.Security.Sasl;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

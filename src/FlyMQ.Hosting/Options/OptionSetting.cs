@@ -1,4 +1,4 @@
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>A value that a source gives to a key.</summary>
-internal sealed record OptionSetting(OptionKey Key, string Text, string Source);
+public sealed record OptionSetting(OptionKey Key, string Text, string Source);

@@ -1,14 +1,15 @@
 using System.Globalization;
 using System.Net;
+using FlyMQ.Broker.Network;
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Security;
 using FlyMQ.Security.Certificates;
-using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>How a value is written in the configuration file.</summary>
-internal enum OptionForm
+public enum OptionForm
 {
     Text,
     Number,
@@ -22,7 +23,7 @@ internal enum OptionForm
 }
 
 /// <summary>How a key's value is read from text, written, and described.</summary>
-internal abstract class OptionType<T>
+public abstract class OptionType<T>
 {
     public abstract OptionForm Form { get; }
 
@@ -43,7 +44,7 @@ internal abstract class OptionType<T>
     public virtual string Entry(string name, string value) => $"{name}={value}";
 }
 
-internal static class OptionTypes
+public static class OptionTypes
 {
     public static OptionType<int> Whole(int min, int max = int.MaxValue) => new NumberType<int>(min, max, v => v, null);
 

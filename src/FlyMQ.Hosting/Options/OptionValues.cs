@@ -1,7 +1,7 @@
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>The value of every key, typed by the key it is asked with.</summary>
-internal sealed class OptionValues(IReadOnlyDictionary<OptionKey, object?> set)
+public sealed class OptionValues(IReadOnlyDictionary<OptionKey, object?> set)
 {
     public static readonly OptionValues None = new(new Dictionary<OptionKey, object?>());
 

@@ -1,10 +1,10 @@
-using FlyMQ.Files.Platforms;
-using FlyMQ.Server.Options;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Broker.Network;
 
 namespace FlyMQ.Hosting.Options;
 
 /// <summary>Flag over environment over file over default; everything that is wrong is found in one go.</summary>
-internal static class OptionsLoader
+public static class OptionsLoader
 {
     private const string Prefix = "FLYMQ_";
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Otlp;
 
 namespace FlyMQ.Hosting.Options;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Hosting.Options;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Otlp;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Otlp;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Requests.Quotas;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

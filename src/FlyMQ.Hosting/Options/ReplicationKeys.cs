@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Cluster;
 using FlyMQ.Metadata.Control;
+using FlyMQ.Replication.Cluster;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Network;
 
 namespace FlyMQ.Hosting.Options;
 
@@ -6,7 +6,7 @@ namespace FlyMQ.Hosting.Options;
 /// <param name="Tls">Whether clients connect with https.</param>
 /// <param name="IsAskedFor">The operator has set its address, or has switched it on.</param>
 /// <param name="AdmitsAnonymous">Whether a client without a password is served.</param>
-internal sealed record SchemaOptions(
+public sealed record SchemaOptions(
     bool Enabled,
     ListenAddress Listen,
     bool Tls,

@@ -1,7 +1,6 @@
-using FlyMQ.Hosting.Options;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Hosting.Options;
 
 /// <summary>The broker's shutdown.</summary>
 public sealed record ShutdownOptions

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Schemas;
 using FlyMQ.Partitions;

@@ -1,10 +1,9 @@
-using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;
 
-internal static class StorageKeys
+public static class StorageKeys
 {
     private const int Mebi = 1024 * 1024;
 

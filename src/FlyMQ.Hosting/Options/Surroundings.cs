@@ -7,7 +7,7 @@ namespace FlyMQ.Hosting.Options;
 /// <summary>What the loader may ask the machine, so that it stays pure.</summary>
 /// <param name="Exists">Tells whether a file or folder is there.</param>
 /// <param name="Resolve">Returns the addresses of a host name; none if it has none.</param>
-internal sealed record Surroundings(Func<string, bool> Exists, Func<string, IReadOnlyList<IPAddress>> Resolve)
+public sealed record Surroundings(Func<string, bool> Exists, Func<string, IReadOnlyList<IPAddress>> Resolve)
 {
     /// <summary>The default data folder of a user who may not have the machine's; null for any other.</summary>
     public string? OwnDataDir { get; init; }

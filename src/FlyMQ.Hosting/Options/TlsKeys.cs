@@ -1,6 +1,5 @@
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security.Certificates;
-using FlyMQ.Server.Options;
 using static FlyMQ.Hosting.Options.OptionTypes;
 
 namespace FlyMQ.Hosting.Options;

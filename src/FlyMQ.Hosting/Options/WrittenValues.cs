@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using FlyMQ.Files;
-using FlyMQ.Server.Options;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Hosting.Options;
 

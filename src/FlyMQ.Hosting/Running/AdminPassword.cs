@@ -1,8 +1,7 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit;
-using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Hosting.Running;

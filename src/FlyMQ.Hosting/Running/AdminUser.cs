@@ -1,17 +1,17 @@
 using System.Security.Cryptography;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Security.Users;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
 
 /// <summary>The first user, who is there from the first start of a cluster. The password comes from the configuration, or is made here and kept in a file that only the broker's user can read.</summary>
 /// <param name="NewPassword">The password that was made; null when it comes from the configuration.</param>
-internal sealed record AdminUser(UserImage User, string? NewPassword)
+public sealed record AdminUser(UserImage User, string? NewPassword)
 {
     public const string Name = UserNames.Admin, FileName = "admin-password";
 

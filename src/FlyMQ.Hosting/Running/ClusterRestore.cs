@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using FlyMQ.Broker.Topics;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
-using FlyMQ.Metadata.Raft;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Storage;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Formats;
@@ -21,7 +19,7 @@ namespace FlyMQ.Hosting.Running;
 /// Fills one empty data folder from a catalog of another cluster. It gives the cluster a new id, so the source's objects
 /// are only ever read. Partitions read their records where they are.
 /// </summary>
-internal sealed class ClusterRestore
+public sealed class ClusterRestore
 {
     /// <summary>Lies in the data folder until the restore is whole. No broker starts meanwhile.</summary>
     public const string UnfinishedFile = "restore-unfinished";

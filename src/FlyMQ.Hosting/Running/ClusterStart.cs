@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
 
 namespace FlyMQ.Hosting.Running;
 

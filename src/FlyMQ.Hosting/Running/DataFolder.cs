@@ -1,12 +1,11 @@
 using System.Globalization;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
-using FlyMQ.Server.Running;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Hosting.Running;
 
 /// <summary>The broker's folder, held against a second process for as long as this one lives (flock; it ends with the process, however that ends).</summary>
-internal sealed class DataFolder : IDisposable
+public sealed class DataFolder : IDisposable
 {
     public const string LockName = ".lock";
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using FlyMQ.Observability.Process;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
 

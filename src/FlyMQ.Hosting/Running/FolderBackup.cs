@@ -1,14 +1,13 @@
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Security.Audit.Reading;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 using FlyMQ.Storage.Backup;
 
 namespace FlyMQ.Hosting.Running;
 
 /// <summary>Copies a single node's data folder, whether its broker runs or not. The copy gets its name when it is whole.</summary>
-internal static class FolderBackup
+public static class FolderBackup
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 

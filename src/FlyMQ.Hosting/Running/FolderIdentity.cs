@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Protocol;
-using FlyMQ.Files;
 using FlyMQ.Observability.Process;
-using FlyMQ.Server.Running;
+using FlyMQ.Protocol;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Hosting.Running;
@@ -15,7 +15,7 @@ namespace FlyMQ.Hosting.Running;
 /// The node and the cluster that a data folder belongs to, in Kafka's <c>meta.properties</c>. Under another node id the data could not be
 /// read, and the cluster would list a broker that does not exist.
 /// </summary>
-internal sealed class FolderIdentity
+public sealed class FolderIdentity
 {
     public const string FileName = "meta.properties";
     private const string ClusterKey = "cluster.id", NodeKey = "node.id", DirectoryKey = "directory.id";

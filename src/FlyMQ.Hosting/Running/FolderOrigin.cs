@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
 

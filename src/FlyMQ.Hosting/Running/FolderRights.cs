@@ -1,12 +1,11 @@
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Hosting.Running;
 
 /// <summary>The rights of the machine's other users to the data folder.</summary>
-internal static class FolderRights
+public static class FolderRights
 {
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 

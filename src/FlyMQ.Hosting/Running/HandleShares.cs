@@ -1,5 +1,4 @@
 using System.Globalization;
-using FlyMQ.Server.Running;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Hosting.Running;
@@ -10,7 +9,7 @@ namespace FlyMQ.Hosting.Running;
 /// </summary>
 /// <param name="LogFiles">Log files of segments; past it they are opened and closed in turn.</param>
 /// <param name="Connections">The most connections of clients. Further ones are refused.</param>
-internal readonly record struct HandleShares(int LogFiles, int Connections)
+public readonly record struct HandleShares(int LogFiles, int Connections)
 {
     // The runtime's own, the journal, metadata, health checks and scrapes, and what is open for a moment: some two hundred, and as many again.
     private const ulong Rest = 384;

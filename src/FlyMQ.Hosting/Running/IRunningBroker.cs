@@ -1,8 +1,8 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Server.Health;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Observability.Health;
 
-namespace FlyMQ.Server.Running;
+namespace FlyMQ.Hosting.Running;
 
 /// <summary>A broker that serves clients, as the process around it sees it.</summary>
 public interface IRunningBroker : IAsyncDisposable

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Hosting.Running;
@@ -7,7 +7,7 @@ namespace FlyMQ.Hosting.Running;
 internal static class InitialCredentials
 {
     /// <summary>Marks the credentials that the configured password fits, or that of the data folder's file.</summary>
-    /// <exception cref="FlyMQ.Server.Running.StartException">The metadata did not take the change.</exception>
+    /// <exception cref="StartException">The metadata did not take the change.</exception>
     public static async Task MarkAsync(
         IMetadataQuorum metadata,
         string folder,

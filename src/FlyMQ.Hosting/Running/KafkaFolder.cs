@@ -1,5 +1,4 @@
-using FlyMQ.Files;
-using FlyMQ.Server.Running;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Hosting.Running;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
-using FlyMQ.Files;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Threads;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;

@@ -1,10 +1,9 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using FlyMQ.Broker.Topics;
+using FlyMQ.Base.Files;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Coordination.Offsets;
-using FlyMQ.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -17,7 +16,7 @@ namespace FlyMQ.Hosting.Running;
 /// Writes the saved groups into the logs of <c>__consumer_offsets</c> before the first start. So no coordinator ever
 /// answers without them.
 /// </summary>
-internal sealed class RestoredGroups
+public sealed class RestoredGroups
 {
     /// <summary>A record has at most about 100 KiB, so a batch stays below any limit of the topic.</summary>
     private const int BatchBytes = 256 << 10;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Hosting.Running;
 
-internal sealed partial class ServerEvents(ILogger logger)
+public sealed partial class ServerEvents(ILogger logger)
 {
     public ILogger Logger => logger;
 

@@ -1,4 +1,4 @@
-namespace FlyMQ.Server.Running;
+namespace FlyMQ.Hosting.Running;
 
 /// <summary>The broker cannot start for a reason that a person can mend; the message is a sentence that says which.</summary>
 public sealed class StartException : Exception

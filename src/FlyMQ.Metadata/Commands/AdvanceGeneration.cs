@@ -6,12 +6,12 @@ namespace FlyMQ.Metadata.Commands;
 /// A running broker tells of a later generation of its folder, so that every earlier copy is recognised as old. It needs
 /// <see cref="MetadataVersions.ComparedLogs"/>.
 /// </summary>
-internal sealed record AdvanceGeneration(Guid Id, int BrokerId, long BrokerEpoch, FolderGeneration Generation)
+public sealed record AdvanceGeneration(Guid Id, int BrokerId, long BrokerEpoch, FolderGeneration Generation)
     : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.AdvanceGeneration;
+    public override CommandType Type => CommandType.AdvanceGeneration;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -11,7 +11,7 @@ public sealed record AllocateProducerIds(Guid Id, int BrokerId, long BrokerEpoch
     /// <summary>Ids per block, as in Kafka (KIP-730).</summary>
     public const int BlockSize = 1000;
 
-    internal override CommandType Type => CommandType.AllocateProducerIds;
+    public override CommandType Type => CommandType.AllocateProducerIds;
 
     internal override void Write(MetadataWriter writer)
     {

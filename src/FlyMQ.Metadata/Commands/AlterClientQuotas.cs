@@ -8,7 +8,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Changes quotas, each entity for itself. Names and values were checked by the proposer.</summary>
 public sealed record AlterClientQuotas(Guid Id, ImmutableArray<QuotaChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.AlterClientQuotas;
+    public override CommandType Type => CommandType.AlterClientQuotas;
 
     internal override void Write(MetadataWriter writer) => writer.List(Changes, static (w, change) =>
     {

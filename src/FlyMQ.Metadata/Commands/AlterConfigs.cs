@@ -8,7 +8,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Changes configurations, each resource for itself. Keys and values were checked by the proposer. Here a topic may be missing, or the configurations may have become too large.</summary>
 public sealed record AlterConfigs(Guid Id, ImmutableArray<ConfigChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.AlterConfigs;
+    public override CommandType Type => CommandType.AlterConfigs;
 
     internal override void Write(MetadataWriter writer) => writer.List(Changes, static (w, change) =>
     {

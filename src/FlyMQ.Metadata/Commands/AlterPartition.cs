@@ -8,9 +8,9 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>The leader of partitions changes their in-sync sets (KIP-497). The state machine judges by the epochs; it alone raises them.</summary>
 public sealed record AlterPartition(Guid Id, int BrokerId, long BrokerEpoch, ImmutableArray<PartitionChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.AlterPartition;
+    public override CommandType Type => CommandType.AlterPartition;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -9,7 +9,7 @@ namespace FlyMQ.Metadata.Commands;
 /// </summary>
 public sealed record AlterScramCredentials(Guid Id, ImmutableArray<ScramChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.AlterScramCredentials;
+    public override CommandType Type => CommandType.AlterScramCredentials;
 
     internal override void Write(MetadataWriter writer) => writer.List(Changes, static (w, change) =>
     {

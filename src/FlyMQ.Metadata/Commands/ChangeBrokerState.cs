@@ -6,9 +6,9 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Fences a broker, unfences it, or begins its controlled shutdown; its leaderships leave or return accordingly.</summary>
 public sealed record ChangeBrokerState(Guid Id, int BrokerId, long BrokerEpoch, bool Fenced, bool InControlledShutdown) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ChangeBrokerState;
+    public override CommandType Type => CommandType.ChangeBrokerState;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -1,7 +1,7 @@
 namespace FlyMQ.Metadata.Commands;
 
 /// <summary>The types of commands, as numbered in the log. Numbers are never reused.</summary>
-internal enum CommandType
+public enum CommandType
 {
     InitializeCluster = 1,
     RegisterBroker = 2,

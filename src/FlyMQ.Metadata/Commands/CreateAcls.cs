@@ -10,7 +10,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <param name="MaxBytes">The bound on all rules together under which the command was proposed, so that every release judges it alike.</param>
 public sealed record CreateAcls(Guid Id, ImmutableArray<AclRule> Rules, long MaxBytes = AclLimits.Bytes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.CreateAcls;
+    public override CommandType Type => CommandType.CreateAcls;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Adds partitions to topics, each topic for itself.</summary>
 public sealed record CreatePartitions(Guid Id, ImmutableArray<NewPartitions> Topics) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.CreatePartitions;
+    public override CommandType Type => CommandType.CreatePartitions;
 
     internal override void Write(MetadataWriter writer) => writer.List(Topics, static (w, t) =>
     {
@@ -22,7 +22,7 @@ public sealed record CreatePartitions(Guid Id, ImmutableArray<NewPartitions> Top
     internal override CommandResult Apply(ImageEdit edit) => CommandResult.Ok with { Items = [.. Topics.Select(t => Add(edit, t, Limits))] };
 
     /// <summary>Why clients cannot add partitions to a topic; null if they can.</summary>
-    internal static string? RefusalOfMirrored(TopicImage topic) =>
+    public static string? RefusalOfMirrored(TopicImage topic) =>
         topic.Mirror is { } mark ? $"The topic is a copy that the mirror '{mark.Mirror}' writes. Add the partitions at the source." : null;
 
     internal static CommandItem Add(ImageEdit edit, NewPartitions added, ImageLimits limits, bool isMirror = false)

@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Commands;
 /// </summary>
 public sealed record CreateTopics(Guid Id, ImmutableArray<NewTopic> Topics) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.CreateTopics;
+    public override CommandType Type => CommandType.CreateTopics;
 
     internal override ImageLimits LimitsOn(ImageLimits node) => LimitsOf(Topics, node);
 

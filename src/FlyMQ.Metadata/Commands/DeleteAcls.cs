@@ -8,9 +8,9 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Removes access rules. One that is gone already is no error.</summary>
 public sealed record DeleteAcls(Guid Id, ImmutableArray<AclRule> Rules) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.DeleteAcls;
+    public override CommandType Type => CommandType.DeleteAcls;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Rules, Structures.Acl);
 

@@ -10,14 +10,14 @@ namespace FlyMQ.Metadata.Commands;
 public sealed record DeleteTopics(Guid Id, ImmutableArray<Guid> TopicIds) : MetadataCommand(Id)
 {
     /// <summary>The time of the deletion, since 1970. Null if tiered topics do not go to the trash.</summary>
-    internal long? TrashAtMs { get; init; }
+    public long? TrashAtMs { get; init; }
 
     /// <summary>Refuses a topic with uploads that is not <see cref="CloseTopics">closed</see> and backed up. Only with <see cref="TrashAtMs"/>.</summary>
-    internal bool NeedsBackup { get; init; }
+    public bool NeedsBackup { get; init; }
 
-    internal override CommandType Type => CommandType.DeleteTopics;
+    public override CommandType Type => CommandType.DeleteTopics;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

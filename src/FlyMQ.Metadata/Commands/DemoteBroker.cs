@@ -6,11 +6,11 @@ namespace FlyMQ.Metadata.Commands;
 /// Takes a broker with a slow disk out of every leadership and in-sync set that can do without it, or lets it return.
 /// It may be repeated, and needs <see cref="MetadataVersions.ComparedLogs"/>.
 /// </summary>
-internal sealed record DemoteBroker(Guid Id, int BrokerId, long BrokerEpoch, bool IsDemoted) : MetadataCommand(Id)
+public sealed record DemoteBroker(Guid Id, int BrokerId, long BrokerEpoch, bool IsDemoted) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.DemoteBroker;
+    public override CommandType Type => CommandType.DemoteBroker;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     /// <summary>Whether a demoted broker has a part that it could give up now, such as one in a new topic.</summary>
     public static bool IsNeededAgain(ClusterImage image, int broker) =>

@@ -13,7 +13,7 @@ public sealed record ElectLeaders(Guid Id, bool Unclean, ImmutableArray<TopicIdP
 {
     private static readonly TopicImage AnyTopic = new(Guid.Empty, "", false, [], ClusterImage.NoConfigs);
 
-    internal override CommandType Type => CommandType.ElectLeaders;
+    public override CommandType Type => CommandType.ElectLeaders;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -5,7 +5,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Raises <c>metadata.version</c>. The proposer has made sure that every node reads that level.</summary>
 public sealed record FinalizeMetadataVersion(Guid Id, short Level) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.FinalizeMetadataVersion;
+    public override CommandType Type => CommandType.FinalizeMetadataVersion;
 
     internal override void Write(MetadataWriter writer) => writer.Int(Level);
 

@@ -15,9 +15,9 @@ public sealed record InitializeCluster(Guid Id, Guid ClusterId, ImmutableSortedD
     /// <summary>The users that a new cluster begins with.</summary>
     public ImmutableArray<UserImage> Users { get; init; } = [];
 
-    internal override CommandType Type => CommandType.InitializeCluster;
+    public override CommandType Type => CommandType.InitializeCluster;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -5,7 +5,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Remembers the last signed line of a node's audit trail, outside of the files that an intruder on the node could change.</summary>
 public sealed record KeepAuditHead(Guid Id, int NodeId, long Seq, string Hash) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.KeepAuditHead;
+    public override CommandType Type => CommandType.KeepAuditHead;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -15,13 +15,13 @@ public abstract record MetadataCommand(Guid Id)
     /// <summary>The bounds that the command is judged by when it is applied.</summary>
     public ImageLimits Limits { get; init; } = ImageLimits.None;
 
-    internal abstract CommandType Type { get; }
+    public abstract CommandType Type { get; }
 
     /// <summary>Raised when a field's meaning changes; an appended field does not need it.</summary>
     internal virtual int Version => 1;
 
     /// <summary>True for what must be possible on a full disk: it makes room, or a broker cannot start without it.</summary>
-    internal virtual bool IsVital => false;
+    public virtual bool IsVital => false;
 
     /// <summary>The bounds that the command gets when a node with the given bounds proposes it.</summary>
     internal virtual ImageLimits LimitsOn(ImageLimits node) => node;

@@ -10,5 +10,5 @@ public sealed record PartitionChange(Guid TopicId, int Partition, LeaderEpoch Le
     public ImmutableArray<long> BrokerEpochs { get; init; } = [];
 
     /// <summary>Unverified replicas that have to copy the log anew, and so cannot stay eligible. It needs <see cref="MetadataVersions.ComparedLogs"/>.</summary>
-    internal ImmutableArray<int> Disqualified { get; init; } = [];
+    public ImmutableArray<int> Disqualified { get; init; } = [];
 }

@@ -18,7 +18,7 @@ public sealed record ReassignPartitions(
     ImmutableArray<Reassignment> Partitions
 ) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReassignPartitions;
+    public override CommandType Type => CommandType.ReassignPartitions;
 
     /// <summary>Why a partition cannot get a target; null if it can.</summary>
     public static (ErrorCode Error, string Message)? Refusal(

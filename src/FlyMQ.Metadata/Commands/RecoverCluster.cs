@@ -10,14 +10,14 @@ namespace FlyMQ.Metadata.Commands;
 /// written to the survivor's log while no node runs.
 /// </summary>
 /// <param name="Alone">The survivor becomes a single node, with the only replica of each partition.</param>
-internal sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int> Lost, bool Alone) : MetadataCommand(Id)
+public sealed record RecoverCluster(Guid Id, int Survivor, ImmutableArray<int> Lost, bool Alone) : MetadataCommand(Id)
 {
     // The lost voters may have handed out numbers that the survivor never heard of. Clients and logs remember them.
     private const int EpochGap = PartitionImage.RecoveryEpochGap;
     private const long ProducerIdGap = 1_000_000_000;
     private const long SchemaIdGap = 1_000_000;
 
-    internal override CommandType Type => CommandType.RecoverCluster;
+    public override CommandType Type => CommandType.RecoverCluster;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -31,9 +31,9 @@ public sealed record RegisterBroker(
     /// <summary>See <see cref="BrokerImage.Address"/>. It needs <see cref="MetadataVersions.ChangingNodes"/>.</summary>
     public string? Address { get; init; }
 
-    internal override CommandType Type => CommandType.RegisterBroker;
+    public override CommandType Type => CommandType.RegisterBroker;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

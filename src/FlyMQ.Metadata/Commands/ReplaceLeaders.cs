@@ -6,17 +6,17 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Commands;
 
 /// <param name="LeaderEpoch">The epoch of the leader that has to go.</param>
-internal sealed record LeaderReplacement(TopicIdPartition Id, LeaderEpoch LeaderEpoch, int Successor);
+public sealed record LeaderReplacement(TopicIdPartition Id, LeaderEpoch LeaderEpoch, int Successor);
 
 /// <summary>
 /// Moves leaderships that their leaders cannot serve, or whose followers cannot reach them. It needs
 /// <see cref="MetadataVersions.ComparedLogs"/>.
 /// </summary>
-internal sealed record ReplaceLeaders(Guid Id, ImmutableArray<LeaderReplacement> Partitions) : MetadataCommand(Id)
+public sealed record ReplaceLeaders(Guid Id, ImmutableArray<LeaderReplacement> Partitions) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReplaceLeaders;
+    public override CommandType Type => CommandType.ReplaceLeaders;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     /// <summary>What a leader proposes for a partition that it cannot open; null if no other replica should lead.</summary>
     public static LeaderReplacement? OfUnserved(ClusterImage image, TopicIdPartition id, int broker)

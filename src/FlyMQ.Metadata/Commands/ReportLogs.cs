@@ -6,18 +6,18 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Commands;
 
 /// <param name="LeaderEpoch">An epoch without a leader. The replica has seen it, so its log does not grow.</param>
-internal sealed record ReportedLog(TopicIdPartition Id, LeaderEpoch LeaderEpoch, LogReport Log);
+public sealed record ReportedLog(TopicIdPartition Id, LeaderEpoch LeaderEpoch, LogReport Log);
 
 /// <summary>
 /// A broker says where its unverified replicas end. The report that completes a comparison elects the leader. It needs
 /// <see cref="MetadataVersions.ComparedLogs"/>.
 /// </summary>
-internal sealed record ReportLogs(Guid Id, int BrokerId, long BrokerEpoch, ImmutableArray<ReportedLog> Logs)
+public sealed record ReportLogs(Guid Id, int BrokerId, long BrokerEpoch, ImmutableArray<ReportedLog> Logs)
     : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReportLogs;
+    public override CommandType Type => CommandType.ReportLogs;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

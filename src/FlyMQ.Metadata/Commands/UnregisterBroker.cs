@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Commands;
 /// <summary>Forgets a broker for good. Its replicas stay assigned to it, without leadership.</summary>
 public sealed record UnregisterBroker(Guid Id, int BrokerId) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.UnregisterBroker;
+    public override CommandType Type => CommandType.UnregisterBroker;
 
     internal override void Write(MetadataWriter writer) => writer.Int(BrokerId);
 

@@ -34,9 +34,9 @@ public sealed record WithdrawReplicas(
     ImmutableArray<TopicIdPartition> Partitions
 ) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.WithdrawReplicas;
+    public override CommandType Type => CommandType.WithdrawReplicas;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     /// <summary>Whether the command would change a partition.</summary>
     public static bool IsNeeded(ClusterImage image, TopicIdPartition id, int broker, ReplicaTrouble trouble) =>

@@ -1,4 +1,4 @@
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Base.Text;
 using static FlyMQ.Metadata.Configs.ConfigRule;
 using static FlyMQ.Metadata.Configs.ConfigType;
 

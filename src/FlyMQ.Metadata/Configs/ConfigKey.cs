@@ -14,7 +14,7 @@ public sealed record ConfigKey(string Name, ConfigType Type, string? Default, Co
     public bool NoEffect { get; init; }
 
     /// <summary>Kafka has no such key. Tools that copy a description to Kafka get it only from a topic that sets it.</summary>
-    internal bool IsListedOnlyIfSet { get; init; }
+    public bool IsListedOnlyIfSet { get; init; }
 
     public bool Sensitive { get; init; }
 

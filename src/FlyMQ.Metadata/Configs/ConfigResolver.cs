@@ -24,7 +24,7 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
     public int NodeId => nodeId;
 
     /// <summary>Whether the header <c>flymq-deliver-at</c> holds records back from share groups that set no key.</summary>
-    internal bool HonoursDelays => long.Parse(ShareDefault(ShareConfigs.MaxDelay), CultureInfo.InvariantCulture) != 0;
+    public bool HonoursDelays => long.Parse(ShareDefault(ShareConfigs.MaxDelay), CultureInfo.InvariantCulture) != 0;
 
     /// <summary>The configuration that holds for <paramref name="topic"/>; null asks for the defaults of a topic to be created.</summary>
     public TopicConfig TopicConfig(ClusterImage image, TopicImage? topic)
@@ -71,11 +71,11 @@ public sealed class ConfigResolver(int nodeId, IReadOnlyDictionary<string, strin
     }
 
     /// <summary>The value that holds for a key of a share group.</summary>
-    internal string ShareGroup(ClusterImage image, string group, string key) =>
+    public string ShareGroup(ClusterImage image, string group, string key) =>
         image.ConfigsOf(new ConfigResource(ConfigResourceType.Group, group)).GetValueOrDefault(key) ?? ShareDefault(key);
 
     /// <summary>The value for share groups that do not set the key. It does not change while the broker runs.</summary>
-    internal string ShareDefault(string key) =>
+    public string ShareDefault(string key) =>
         staticBroker.GetValueOrDefault(GroupConfigs.Table[key].BrokerSynonyms[0].Name) ?? GroupConfigs.Table[key].Default!;
 
     public static IEnumerable<ConfigEntry> DescribeClientMetrics(ClusterImage image, string name)

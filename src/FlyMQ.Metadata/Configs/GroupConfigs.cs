@@ -10,7 +10,7 @@ namespace FlyMQ.Metadata.Configs;
 /// </summary>
 public static class GroupConfigs
 {
-    internal const string AssignmentInterval = "consumer.assignment.interval.ms", HeartbeatInterval = "consumer.heartbeat.interval.ms", SessionTimeout = "consumer.session.timeout.ms";
+    public const string AssignmentInterval = "consumer.assignment.interval.ms", HeartbeatInterval = "consumer.heartbeat.interval.ms", SessionTimeout = "consumer.session.timeout.ms";
 
     /// <summary>The keys that two broker keys limit.</summary>
     private static readonly string[] Limited = [AssignmentInterval, HeartbeatInterval, SessionTimeout, .. ShareConfigs.Limited];
@@ -43,7 +43,7 @@ public static class GroupConfigs
     /// <param name="settings">All of its values after a change.</param>
     /// <param name="changed">The keys that the change names.</param>
     /// <param name="brokerValue">Gives the value of a broker key.</param>
-    internal static string? LimitProblem(ConfigResourceType type, IReadOnlyDictionary<string, string> settings, IReadOnlySet<string> changed, Func<string, int> brokerValue)
+    public static string? LimitProblem(ConfigResourceType type, IReadOnlyDictionary<string, string> settings, IReadOnlySet<string> changed, Func<string, int> brokerValue)
     {
         var prefix = type == ConfigResourceType.Group ? "" : "group.";
         int ValueOf(string key) => settings.TryGetValue(prefix + key, out var text) ? int.Parse(text, CultureInfo.InvariantCulture) : brokerValue($"group.{key}");

@@ -3,7 +3,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys by which a topic has its records checked. Kafka lacks them, so its requests list one only where it is set.</summary>
-internal static class SchemaConfigs
+public static class SchemaConfigs
 {
     private const string Payload = "flymq.schema.validation.payload";
     private const string Package = "io.confluent.kafka.serializers.subject.";

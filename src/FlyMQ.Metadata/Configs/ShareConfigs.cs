@@ -4,7 +4,7 @@ using static FlyMQ.Metadata.Configs.ConfigRule;
 namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys of a share group: Kafka's (KIP-932, KIP-1191, KIP-1240), and FlyMQ's own.</summary>
-internal static class ShareConfigs
+public static class ShareConfigs
 {
     public const string HeartbeatInterval = "share.heartbeat.interval.ms",
         SessionTimeout = "share.session.timeout.ms",

@@ -4,7 +4,7 @@ namespace FlyMQ.Metadata.Configs;
 
 /// <summary>The keys of tiered storage as they hold for a topic (KIP-405, KIP-950). −1 is without limit.</summary>
 /// <param name="Uploads">False with <c>remote.log.copy.disable</c>, and if no segment would ever be due.</param>
-internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionBytes, bool Uploads)
+public sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionBytes, bool Uploads)
 {
     /// <summary>A segment waits for its upload until it is so old, or so many bytes follow it.</summary>
     public (long Ms, long Bytes) CopyLag { get; init; }
@@ -19,7 +19,7 @@ internal sealed record TieringConfig(long LocalRetentionMs, long LocalRetentionB
 }
 
 /// <summary>Reads those keys, and says which of their combinations are refused.</summary>
-internal static class TieringConfigs
+public static class TieringConfigs
 {
     public const string Enable = "remote.storage.enable";
     public const string CopyDisable = "remote.log.copy.disable";

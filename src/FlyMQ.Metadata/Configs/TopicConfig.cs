@@ -58,10 +58,10 @@ public sealed record TopicConfig
     public long DeleteRetentionMs { get; init; } = 86_400_000;
 
     /// <summary>Null unless records are checked against the schema registry.</summary>
-    internal SchemaValidation? Schemas { get; init; }
+    public SchemaValidation? Schemas { get; init; }
 
     /// <summary>Null unless the topic is tiered.</summary>
-    internal TieringConfig? Tiering { get; init; }
+    public TieringConfig? Tiering { get; init; }
 
     public ThrottledPartitions ThrottledAsLeader { get; init; } = ThrottledPartitions.None;
 

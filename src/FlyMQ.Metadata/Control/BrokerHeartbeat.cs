@@ -25,10 +25,10 @@ public readonly record struct BrokerHeartbeat(long BrokerEpoch, long ImageVersio
 {
     private const int Size = 17;
 
-    internal DiskDelay Disk { get; init; }
+    public DiskDelay Disk { get; init; }
 
     /// <summary>The nodes that answer none of the broker's fetches.</summary>
-    internal ImmutableArray<int> Unreachable
+    public ImmutableArray<int> Unreachable
     {
         get => field.IsDefault ? [] : field;
         init => field = value.IsEmpty ? default : value;

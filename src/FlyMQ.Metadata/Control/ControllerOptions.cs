@@ -18,8 +18,8 @@ public sealed record ControllerOptions
     /// A disk or a follower that is far slower than its peers for so long is left out, and a leader that is silent for
     /// so long is replaced.
     /// </summary>
-    internal int SlowReplicaMs => Math.Max(1000, 2 * SessionTimeoutMs / 3);
+    public int SlowReplicaMs => Math.Max(1000, 2 * SessionTimeoutMs / 3);
 
     /// <summary>Shorter writes never count as slow.</summary>
-    internal int SlowWriteMs => SlowReplicaMs / 4;
+    public int SlowWriteMs => SlowReplicaMs / 4;
 }

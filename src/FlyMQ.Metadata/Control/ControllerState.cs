@@ -23,10 +23,10 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
     private long _awakeSinceMs;
 
     /// <summary>The voters. If none is named, the controller never doubts its own hearing.</summary>
-    internal ImmutableArray<int> Voters { get; set; } = [];
+    public ImmutableArray<int> Voters { get; set; } = [];
 
     /// <summary>After a <see cref="Tick"/>: this node should not be the controller, for its disk or its network.</summary>
-    internal bool IsUnfit { get; private set; }
+    public bool IsUnfit { get; private set; }
 
     private int Self => configs.NodeId;
 

@@ -4,7 +4,7 @@ namespace FlyMQ.Metadata.Control;
 /// <param name="PendingMs">The age of the write under way.</param>
 /// <param name="LastSlowMs">The duration of the last slow write, while <paramref name="SlowForMs"/> is not 0.</param>
 /// <param name="SlowForMs">The recent time in slow writes, less the time without one.</param>
-internal readonly record struct DiskDelay(long PendingMs, long LastSlowMs, long SlowForMs)
+public readonly record struct DiskDelay(long PendingMs, long LastSlowMs, long SlowForMs)
 {
     public long WriteMs => Math.Max(PendingMs, LastSlowMs);
 }

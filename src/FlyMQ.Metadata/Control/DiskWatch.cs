@@ -4,7 +4,7 @@ namespace FlyMQ.Metadata.Control;
 /// Times a node's writes from outside, so that it also sees one that never ends. It goes by single writes, not by the
 /// queue before them, because a busy disk is not a slow one. Pure, and one thread at a time.
 /// </summary>
-internal sealed class DiskWatch(ControllerOptions options)
+public sealed class DiskWatch(ControllerOptions options)
 {
     private long? _lookedAtMs;
     private long _progress;

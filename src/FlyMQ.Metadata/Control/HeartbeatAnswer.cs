@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Metadata.Encoding;
 
 namespace FlyMQ.Metadata.Control;
@@ -8,7 +8,7 @@ namespace FlyMQ.Metadata.Control;
 /// <param name="LacksQuorum">The voter knows no leader. The empty answer of an earlier release reads as false.</param>
 /// <param name="ImageVersion">The version of the metadata that the voter has applied.</param>
 /// <param name="Time">The voter's own clock; null from an earlier release.</param>
-internal readonly record struct HeartbeatAnswer(bool LacksQuorum, long ImageVersion, TimeOfDay? Time = null)
+public readonly record struct HeartbeatAnswer(bool LacksQuorum, long ImageVersion, TimeOfDay? Time = null)
 {
     public static HeartbeatAnswer Read(ReadOnlySpan<byte> bytes)
     {

@@ -3,7 +3,7 @@ namespace FlyMQ.Metadata.Control;
 /// <summary>
 /// Whether a broker can trust its image, by the voters' answers to its heartbeats. Pure, and one thread at a time.
 /// </summary>
-internal sealed class QuorumContact(ControllerOptions options)
+public sealed class QuorumContact(ControllerOptions options)
 {
     private long? _lookedAtMs;
     private long _withoutQuorumMs;

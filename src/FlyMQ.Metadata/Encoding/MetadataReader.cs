@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata.Encoding;
 /// Reads what <see cref="MetadataWriter"/> wrote. Tolerant in both directions: a field that an older release did not write has its default
 /// (0, null, empty), fields that a newer release appended are passed over.
 /// </summary>
-internal ref struct MetadataReader(ReadOnlySpan<byte> bytes)
+public ref struct MetadataReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 

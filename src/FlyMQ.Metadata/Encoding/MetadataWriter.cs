@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata.Encoding;
 /// Writes the encoding of the metadata log and its snapshots (docs/internals/metadata.md): integers as LEB128 varints (signed ones
 /// zigzag), strings and lists with a length, and every structure with its length in front, so that a later release may append fields.
 /// </summary>
-internal sealed class MetadataWriter
+public sealed class MetadataWriter
 {
     private const int MaxVarintBytes = 10;
 

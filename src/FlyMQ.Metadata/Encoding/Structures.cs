@@ -9,7 +9,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Encoding;
 
 /// <summary>The structures that commands and images share, in both directions. A field is only ever appended.</summary>
-internal static class Structures
+public static class Structures
 {
     public static void Endpoint(MetadataWriter writer, BrokerEndpoint endpoint)
     {

@@ -4,7 +4,7 @@ using FlyMQ.Metadata.Acls;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>Keeps track of whose an access rule is: the operator's, a mirror's, or that of a deleted mirror.</summary>
-internal static class AclOwners
+public static class AclOwners
 {
     /// <summary>Whether a source could revoke the rule.</summary>
     public static bool IsCopied(ClusterImage image, AclRule rule) =>

@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Mirrors;
 /// A rule that the operator has created never becomes the mirror's, and is never removed.
 /// </summary>
 /// <param name="MaxBytes">As in <see cref="CreateAcls"/>.</param>
-internal sealed record CopyMirroredAcls(
+public sealed record CopyMirroredAcls(
     Guid Id,
     Guid MirrorId,
     ImmutableArray<AclRule> Added,
@@ -22,7 +22,7 @@ internal sealed record CopyMirroredAcls(
     /// <summary>How the source's own rules have changed. Null below <see cref="MetadataVersions.MirroredAccess"/>.</summary>
     public SourceAclChange? Source { get; init; }
 
-    internal override CommandType Type => CommandType.CopyMirroredAcls;
+    public override CommandType Type => CommandType.CopyMirroredAcls;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -86,4 +86,4 @@ internal sealed record CopyMirroredAcls(
 
 /// <summary>A change of <see cref="MirroredAccess.Rules"/>.</summary>
 /// <param name="Promoted">The number of promoted topics that the proposer has known. Their rules must stay.</param>
-internal sealed record SourceAclChange(int Promoted, ImmutableArray<AclRule> Added, ImmutableArray<AclRule> Removed);
+public sealed record SourceAclChange(int Promoted, ImmutableArray<AclRule> Added, ImmutableArray<AclRule> Removed);

@@ -6,10 +6,10 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>Remembers the quotas of a mirror's source, and sets those that were not set or removed here.</summary>
-internal sealed record CopyMirroredQuotas(Guid Id, Guid MirrorId, ImmutableArray<QuotaChange> Quotas)
+public sealed record CopyMirroredQuotas(Guid Id, Guid MirrorId, ImmutableArray<QuotaChange> Quotas)
     : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.CopyMirroredQuotas;
+    public override CommandType Type => CommandType.CopyMirroredQuotas;
 
     /// <summary>The values of the source that hold here.</summary>
     public static QuotaChange Following(ClusterImage image, MirrorImage mirror, QuotaChange there)

@@ -11,12 +11,12 @@ namespace FlyMQ.Metadata.Mirrors;
 /// <see cref="MetadataVersions.MirroredSchemas"/>.
 /// </summary>
 /// <param name="MaxBytes">As in <see cref="SchemaBasis"/>.</param>
-internal sealed record CopyMirroredSchemas(Guid Id, Guid MirrorId, ImmutableArray<SchemaStep> Steps, long MaxBytes)
+public sealed record CopyMirroredSchemas(Guid Id, Guid MirrorId, ImmutableArray<SchemaStep> Steps, long MaxBytes)
     : MirrorCommand(Id, MirrorId)
 {
     private static readonly CommandResult Outdated = new(SchemaCommand.Outdated, "Another change has come first.");
 
-    internal override CommandType Type => CommandType.CopyMirroredSchemas;
+    public override CommandType Type => CommandType.CopyMirroredSchemas;
 
     internal override void Write(MetadataWriter writer)
     {

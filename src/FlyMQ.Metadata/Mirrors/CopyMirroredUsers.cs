@@ -7,10 +7,10 @@ namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>Lets users follow a mirror's source. It passes over those that were made, changed or deleted here.</summary>
 /// <param name="Users">One without credentials is gone at the source.</param>
-internal sealed record CopyMirroredUsers(Guid Id, Guid MirrorId, ImmutableArray<UserImage> Users)
+public sealed record CopyMirroredUsers(Guid Id, Guid MirrorId, ImmutableArray<UserImage> Users)
     : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.CopyMirroredUsers;
+    public override CommandType Type => CommandType.CopyMirroredUsers;
 
     /// <summary>Whether the source's user holds here. Salts are random, so a user with the same keys is a copy.</summary>
     public static bool Follows(ClusterImage image, MirrorImage mirror, UserImage there) =>

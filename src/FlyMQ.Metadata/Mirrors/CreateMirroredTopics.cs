@@ -6,7 +6,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <param name="SourceTopicId"><see cref="Guid.Empty"/> if the source has no topic ids.</param>
-internal sealed record NewMirroredTopic(NewTopic Topic, Guid SourceTopicId)
+public sealed record NewMirroredTopic(NewTopic Topic, Guid SourceTopicId)
 {
     /// <summary>The <see cref="TopicImage.OriginIds"/> at the source. They need <see cref="MetadataVersions.MirroredShares"/>.</summary>
     public ImmutableArray<Guid> FormerIds { get; init; } = [];
@@ -14,10 +14,10 @@ internal sealed record NewMirroredTopic(NewTopic Topic, Guid SourceTopicId)
 
 /// <summary>Creates topics with their mirror's mark, so that no producer ever reaches them. Each is judged for itself.</summary>
 /// <param name="NowMs">In ms since 1970.</param>
-internal sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, ImmutableArray<NewMirroredTopic> Topics)
+public sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, ImmutableArray<NewMirroredTopic> Topics)
     : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.CreateMirroredTopics;
+    public override CommandType Type => CommandType.CreateMirroredTopics;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -82,9 +82,9 @@ internal sealed record CreateMirroredTopics(Guid Id, Guid MirrorId, long NowMs, 
 }
 
 /// <summary>Adds the partitions that a source has added. Each topic is judged for itself.</summary>
-internal sealed record GrowMirroredTopics(Guid Id, ImmutableArray<NewPartitions> Topics) : MetadataCommand(Id)
+public sealed record GrowMirroredTopics(Guid Id, ImmutableArray<NewPartitions> Topics) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.GrowMirroredTopics;
+    public override CommandType Type => CommandType.GrowMirroredTopics;
 
     internal override void Write(MetadataWriter writer) => new CreatePartitions(Id, Topics).Write(writer);
 

@@ -12,7 +12,7 @@ namespace FlyMQ.Metadata.Mirrors;
 /// back, those of them that it has not changed since follow this cluster.
 /// </summary>
 /// <param name="Digests">A hash of each, which tells nothing to a cluster that does not have the same.</param>
-internal sealed record Handover(string SourceClusterId, ImmutableArray<long> Digests)
+public sealed record Handover(string SourceClusterId, ImmutableArray<long> Digests)
 {
     /// <summary>Notes what a mirror has brought, in the place of an earlier note of the same source.</summary>
     public static void Note(ImageEdit edit, MirrorImage mirror)

@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>A command about one mirror. Like all commands of this folder, it needs <see cref="MetadataVersions.Mirrors"/>.</summary>
 /// <param name="MirrorId">A mirror that was created again under its name is not touched.</param>
-internal abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand(Id)
+public abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand(Id)
 {
     internal sealed override CommandResult Apply(ImageEdit edit) =>
         edit.Image.Mirrors.Values.FirstOrDefault(mirror => mirror.Id == MirrorId) is { } found
@@ -18,7 +18,7 @@ internal abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand
 }
 
 /// <summary>Creates a mirror without topics. The proposer has checked the name and the settings.</summary>
-internal sealed record CreateMirror(
+public sealed record CreateMirror(
     Guid Id,
     Guid MirrorId,
     string Name,
@@ -32,7 +32,7 @@ internal sealed record CreateMirror(
     /// <summary>The <see cref="Handover"/> that the source has of this cluster. It needs <see cref="MetadataVersions.MirroredAccess"/>.</summary>
     public ImmutableArray<long> HandedOver { get; init; } = [];
 
-    internal override CommandType Type => CommandType.CreateMirror;
+    public override CommandType Type => CommandType.CreateMirror;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -82,13 +82,13 @@ internal sealed record CreateMirror(
 
 /// <summary>Replaces a mirror's settings. INVALID_UPDATE_VERSION if another update has come first.</summary>
 /// <param name="Revision">That of the mirror which the proposer has built on.</param>
-internal sealed record UpdateMirror(Guid Id, Guid MirrorId, long Revision, MirrorSettings Settings)
+public sealed record UpdateMirror(Guid Id, Guid MirrorId, long Revision, MirrorSettings Settings)
     : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.UpdateMirror;
+    public override CommandType Type => CommandType.UpdateMirror;
 
     // A pause keeps a disk from filling again.
-    internal override bool IsVital => Settings.IsPaused;
+    public override bool IsVital => Settings.IsPaused;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -125,11 +125,11 @@ internal sealed record UpdateMirror(Guid Id, Guid MirrorId, long Revision, Mirro
 }
 
 /// <summary>Deletes a mirror that has no topics left.</summary>
-internal sealed record DeleteMirror(Guid Id, Guid MirrorId) : MirrorCommand(Id, MirrorId)
+public sealed record DeleteMirror(Guid Id, Guid MirrorId) : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.DeleteMirror;
+    public override CommandType Type => CommandType.DeleteMirror;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.Uuid(MirrorId);
 
@@ -156,10 +156,10 @@ internal sealed record DeleteMirror(Guid Id, Guid MirrorId) : MirrorCommand(Id, 
 /// deleted here is copied anew.
 /// </summary>
 /// <param name="Topics">Names that the mirror does not know are passed over.</param>
-internal sealed record RetryMirroredTopics(Guid Id, Guid MirrorId, ImmutableArray<string> Topics)
+public sealed record RetryMirroredTopics(Guid Id, Guid MirrorId, ImmutableArray<string> Topics)
     : MirrorCommand(Id, MirrorId)
 {
-    internal override CommandType Type => CommandType.RetryMirroredTopics;
+    public override CommandType Type => CommandType.RetryMirroredTopics;
 
     internal override void Write(MetadataWriter writer)
     {

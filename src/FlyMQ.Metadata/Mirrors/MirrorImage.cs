@@ -5,7 +5,7 @@ namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>A live copy of another cluster's topics.</summary>
 /// <param name="SourceClusterId">As the source's Metadata answers spell it. A source with another id is not read.</param>
-internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId, MirrorSettings Settings)
+public sealed record MirrorImage(Guid Id, string Name, string SourceClusterId, MirrorSettings Settings)
 {
     // Every release has to count alike.
     private const int Overhead = 1000;
@@ -60,7 +60,7 @@ internal sealed record MirrorImage(Guid Id, string Name, string SourceClusterId,
 
 /// <summary>What an operator says of a mirror.</summary>
 /// <param name="SealedConnection">The settings of TLS and SASL, encrypted.</param>
-internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> SealedConnection, string TopicPattern)
+public sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> SealedConnection, string TopicPattern)
 {
     /// <summary>Null if no group's offsets are copied.</summary>
     public string? GroupPattern { get; init; }
@@ -94,7 +94,7 @@ internal sealed record MirrorSettings(string Bootstrap, ImmutableArray<byte> Sea
 }
 
 /// <summary>How a topic has left its mirror. The numbers are stored.</summary>
-internal enum MirrorEnd
+public enum MirrorEnd
 {
     Promoted = 0,
     Deleted = 1,

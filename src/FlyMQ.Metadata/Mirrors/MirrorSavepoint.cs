@@ -7,10 +7,10 @@ namespace FlyMQ.Metadata.Mirrors;
 /// <param name="From">Where a promotion begins to look for the producers' last markers.</param>
 /// <param name="Stable">No transaction was open below it.</param>
 /// <param name="End">A transaction with a marker below it has all its records here, in whichever partitions.</param>
-internal readonly record struct SavedPartition(long From, long Stable, long End);
+public readonly record struct SavedPartition(long From, long Stable, long End);
 
 /// <summary>Names a transaction by what its markers have in common. A producer's later transactions are greater.</summary>
-internal readonly record struct MarkerTime(int Epoch, long TimestampMs)
+public readonly record struct MarkerTime(int Epoch, long TimestampMs)
 {
     public static readonly MarkerTime None = new(-1, -1);
 
@@ -19,10 +19,10 @@ internal readonly record struct MarkerTime(int Epoch, long TimestampMs)
 }
 
 /// <summary>A producer's transactions up to this one stay, also where their markers lie beyond the savepoint.</summary>
-internal readonly record struct KeptTransactions(long ProducerId, MarkerTime UpTo);
+public readonly record struct KeptTransactions(long ProducerId, MarkerTime UpTo);
 
 /// <summary>How far the transactions of a mirrored topic are known to be whole. A forced promotion withdraws the rest.</summary>
-internal sealed record MirrorSavepoint
+public sealed record MirrorSavepoint
 {
     public static readonly MirrorSavepoint Empty = new();
 

@@ -6,7 +6,7 @@ using FlyMQ.Metadata.Quotas;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>What a mirror remembers of its source's rights. It needs <see cref="MetadataVersions.MirroredAccess"/>.</summary>
-internal sealed record MirroredAccess
+public sealed record MirroredAccess
 {
     // Every release has to count alike.
     private const int BytesOfUser = 70;

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Mirrors;
 /// <param name="Mirror">The mirror's name.</param>
 /// <param name="SourceTopicId"><see cref="Guid.Empty"/> if the source has no topic ids.</param>
 /// <param name="SinceMs">When the topic was created here, in ms since 1970.</param>
-internal sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long SinceMs)
+public sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long SinceMs)
 {
     /// <summary>Nothing is copied any more, and the leaders abort the open transactions.</summary>
     public bool IsPromoting { get; init; }
@@ -22,7 +22,7 @@ internal sealed record MirroredTopic(string Mirror, Guid SourceTopicId, long Sin
 }
 
 /// <summary>What has to outlive the leader of a mirrored partition.</summary>
-internal sealed record MirroredPartition
+public sealed record MirroredPartition
 {
     /// <summary>The only warning that gives way to a later one.</summary>
     public const string Unproven =
@@ -42,10 +42,10 @@ internal sealed record MirroredPartition
 }
 
 /// <param name="Text">A sentence for the operator, with the offsets.</param>
-internal sealed record MirrorStop(MirrorStopKind Kind, string Text);
+public sealed record MirrorStop(MirrorStopKind Kind, string Text);
 
 /// <summary>The numbers are stored.</summary>
-internal enum MirrorStopKind
+public enum MirrorStopKind
 {
     /// <summary>The source no longer has records that were copied, or has others at their offsets.</summary>
     LogCut = 1,

@@ -6,7 +6,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <param name="Ends">The high watermarks of its copy at the promotion; −1 where no leader has answered.</param>
-internal sealed record PromotedTopic(Guid SourceTopicId, ImmutableArray<long> Ends)
+public sealed record PromotedTopic(Guid SourceTopicId, ImmutableArray<long> Ends)
 {
     private const int Overhead = 150;
 
@@ -36,7 +36,7 @@ internal sealed record PromotedTopic(Guid SourceTopicId, ImmutableArray<long> En
 /// </summary>
 /// <param name="TopicIds">Those that the mirror does not have are passed over.</param>
 /// <param name="IsWhole">Promotes all its topics instead, and the mirror takes no new ones.</param>
-internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableArray<Guid> TopicIds, bool IsWhole)
+public sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableArray<Guid> TopicIds, bool IsWhole)
     : MirrorCommand(Id, MirrorId)
 {
     /// <summary>By name. Like the two below, it needs <see cref="MetadataVersions.MirrorSavepoints"/>.</summary>
@@ -51,7 +51,7 @@ internal sealed record PromoteMirroredTopics(Guid Id, Guid MirrorId, ImmutableAr
     /// <summary>Puts the patterns of the source's rules in force. It needs <see cref="MetadataVersions.MirroredAccess"/>.</summary>
     public CopyMirroredAcls? Rules { get; init; }
 
-    internal override CommandType Type => CommandType.PromoteMirroredTopics;
+    public override CommandType Type => CommandType.PromoteMirroredTopics;
 
     internal override void Write(MetadataWriter writer)
     {

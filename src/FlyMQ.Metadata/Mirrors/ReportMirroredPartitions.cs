@@ -7,15 +7,15 @@ namespace FlyMQ.Metadata.Mirrors;
 
 /// <param name="LeaderEpoch">The report counts only while the partition has this epoch.</param>
 /// <param name="News">What is set here is added to what is known. The first stop and the first warning stay.</param>
-internal sealed record MirrorReport(TopicIdPartition Id, LeaderEpoch LeaderEpoch, MirroredPartition News);
+public sealed record MirrorReport(TopicIdPartition Id, LeaderEpoch LeaderEpoch, MirroredPartition News);
 
 /// <summary>
 /// Leaders tell of stops, warnings and finished promotions. The report of a topic's last promoted partition takes the
 /// topic out of its mirror. A report that no longer counts is passed over.
 /// </summary>
-internal sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorReport> Reports) : MetadataCommand(Id)
+public sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorReport> Reports) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReportMirroredPartitions;
+    public override CommandType Type => CommandType.ReportMirroredPartitions;
 
     internal override void Write(MetadataWriter writer) => writer.List(Reports, static (w, report) =>
         {

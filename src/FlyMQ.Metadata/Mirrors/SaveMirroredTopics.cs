@@ -6,16 +6,16 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <param name="Partitions">Those that have moved.</param>
-internal sealed record SavedTopic(Guid TopicId, ImmutableArray<(int Index, long Stable, long End)> Partitions);
+public sealed record SavedTopic(Guid TopicId, ImmutableArray<(int Index, long Stable, long End)> Partitions);
 
 /// <summary>Moves the savepoints of a mirror's topics forward, all at once. It needs <see cref="MetadataVersions.MirrorSavepoints"/>.</summary>
-internal sealed record SaveMirroredTopics(Guid Id, Guid MirrorId, bool IsProven, ImmutableArray<SavedTopic> Topics)
+public sealed record SaveMirroredTopics(Guid Id, Guid MirrorId, bool IsProven, ImmutableArray<SavedTopic> Topics)
     : MirrorCommand(Id, MirrorId)
 {
     /// <summary>Bounds what a promotion reads below a savepoint that has made a long step.</summary>
     private const long LongestLookBack = 100_000;
 
-    internal override CommandType Type => CommandType.SaveMirroredTopics;
+    public override CommandType Type => CommandType.SaveMirroredTopics;
 
     internal override void Write(MetadataWriter writer)
     {

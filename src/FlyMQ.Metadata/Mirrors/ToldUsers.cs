@@ -4,7 +4,7 @@ using FlyMQ.Metadata.Encoding;
 namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>The users that a FlyMQ tells a mirror, in a tagged field of DescribeUserScramCredentials.</summary>
-internal static class ToldUsers
+public static class ToldUsers
 {
     /// <summary>A user that follows the asker's cluster has no credentials, so that neither waits for the other.</summary>
     /// <param name="asker">The id of the mirror's cluster.</param>

@@ -6,10 +6,10 @@ namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>Deletes versions of a subject. The subject's settings go with its last version.</summary>
 /// <param name="IsPermanent">False to only mark them.</param>
-internal sealed record DeleteSchemas(Guid Id, SchemaBasis Basis, ImmutableArray<int> Numbers, bool IsPermanent)
+public sealed record DeleteSchemas(Guid Id, SchemaBasis Basis, ImmutableArray<int> Numbers, bool IsPermanent)
     : SchemaCommand(Id, Basis)
 {
-    internal override CommandType Type => CommandType.DeleteSchemas;
+    public override CommandType Type => CommandType.DeleteSchemas;
 
     internal static DeleteSchemas Read(Guid id, ref MetadataReader reader) =>
         new(id, ReadBasis(ref reader), reader.Ints(), reader.Bool());

@@ -3,7 +3,7 @@ using FlyMQ.Metadata.Mirrors;
 namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>Says which subjects are a mirror's, so that nobody changes them here. Pure.</summary>
-internal static class FollowedSubjects
+public static class FollowedSubjects
 {
     /// <summary>Stands for the global settings. No subject has this name.</summary>
     public const string Global = "";

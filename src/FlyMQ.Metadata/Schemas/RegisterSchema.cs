@@ -5,10 +5,10 @@ namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>Adds a version to a subject. <see cref="CommandResult.Value"/> is its schema's id.</summary>
 /// <param name="ImportedId">Null unless it is an import. The schema then gets the id that it has elsewhere in the registry, or the next one.</param>
-internal sealed record RegisterSchema(Guid Id, SchemaBasis Basis, int Number, StoredSchema Schema, int? ImportedId)
+public sealed record RegisterSchema(Guid Id, SchemaBasis Basis, int Number, StoredSchema Schema, int? ImportedId)
     : SchemaCommand(Id, Basis)
 {
-    internal override CommandType Type => CommandType.RegisterSchema;
+    public override CommandType Type => CommandType.RegisterSchema;
 
     internal static RegisterSchema Read(Guid id, ref MetadataReader reader) =>
         new(

@@ -10,14 +10,14 @@ namespace FlyMQ.Metadata.Schemas;
 /// not know of each other differ too. It needs <see cref="MetadataVersions.MirroredSchemas"/>.
 /// </summary>
 /// <param name="SourceNextId">0 if it is not known.</param>
-internal sealed record ReserveSchemaIds(Guid Id, long SourceNextId) : MetadataCommand(Id)
+public sealed record ReserveSchemaIds(Guid Id, long SourceNextId) : MetadataCommand(Id)
 {
     // Every release has to choose alike.
     private const int BlockIds = 1_000_000,
         FirstBlock = 1000,
         Blocks = 1000;
 
-    internal override CommandType Type => CommandType.ReserveSchemaIds;
+    public override CommandType Type => CommandType.ReserveSchemaIds;
 
     public static bool IsNeeded(SchemaImage image, long sourceNextId) =>
         image.NextId / BlockIds < FirstBlock || IsNear(image.NextId, sourceNextId);

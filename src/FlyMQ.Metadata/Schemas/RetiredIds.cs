@@ -5,7 +5,7 @@ namespace FlyMQ.Metadata.Schemas;
 /// <summary>The ids of schemas that were deleted permanently. Records and clients may still have them, so no other schema may get one. Immutable.</summary>
 /// <param name="Fingerprints">The highest <see cref="Limit"/> of them, each with the schema that it had.</param>
 /// <param name="Floor">Any id below it may be one of the others.</param>
-internal sealed record RetiredIds(ImmutableSortedDictionary<int, Guid> Fingerprints, int Floor)
+public sealed record RetiredIds(ImmutableSortedDictionary<int, Guid> Fingerprints, int Floor)
 {
     /// <summary>Every release has to forget alike. They take less than a megabyte.</summary>
     public const int Limit = 10_000;

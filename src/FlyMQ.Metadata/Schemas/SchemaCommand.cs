@@ -8,7 +8,7 @@ namespace FlyMQ.Metadata.Schemas;
 /// A change of the schema registry. Its proposer has judged it, and it takes effect only if what the proposer saw still
 /// holds. It needs <see cref="MetadataVersions.ComparedLogs"/>.
 /// </summary>
-internal abstract record SchemaCommand(Guid Id, SchemaBasis Basis) : MetadataCommand(Id)
+public abstract record SchemaCommand(Guid Id, SchemaBasis Basis) : MetadataCommand(Id)
 {
     /// <summary>The error of a command that its proposer has to judge again.</summary>
     public const ErrorCode Outdated = ErrorCode.InvalidUpdateVersion;
@@ -71,7 +71,7 @@ internal abstract record SchemaCommand(Guid Id, SchemaBasis Basis) : MetadataCom
 /// <summary>What the proposer of a <see cref="SchemaCommand"/> has seen.</summary>
 /// <param name="Subject">Null for a change of the global settings.</param>
 /// <param name="MaxBytes">The proposer's bound on <see cref="SchemaImage.Bytes"/>.</param>
-internal sealed record SchemaBasis(string? Subject, long SubjectRevision, long SettingsRevision, long MaxBytes)
+public sealed record SchemaBasis(string? Subject, long SubjectRevision, long SettingsRevision, long MaxBytes)
 {
     public static SchemaBasis Of(SchemaImage image, string? subject, long maxBytes) =>
         new(subject, subject is null ? 0 : image.SubjectOf(subject).Revision, image.SettingsRevision, maxBytes);

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Schemas;
 /// <summary>What a mirror asks the registry of a FlyMQ, in a tagged field of Metadata. A field is only ever appended.</summary>
 /// <param name="Asker">The id of its cluster. Subjects that follow that cluster are not told back.</param>
 /// <param name="Ids">Those whose schemas it lacks.</param>
-internal sealed record SchemaQuestion(string Asker, bool WantsIndex, ImmutableArray<int> Ids)
+public sealed record SchemaQuestion(string Asker, bool WantsIndex, ImmutableArray<int> Ids)
 {
     /// <exception cref="MetadataFormatException">The bytes are no question.</exception>
     public static SchemaQuestion Of(ReadOnlySpan<byte> bytes)
@@ -28,7 +28,7 @@ internal sealed record SchemaQuestion(string Asker, bool WantsIndex, ImmutableAr
 /// <summary>The answer to a <see cref="SchemaQuestion"/>.</summary>
 /// <param name="Mark">Changes with the registry, and is the same on all nodes.</param>
 /// <param name="IsCurrent">False if the node has not reached its quorum.</param>
-internal sealed record SchemaAnswer(Guid Mark, bool IsCurrent)
+public sealed record SchemaAnswer(Guid Mark, bool IsCurrent)
 {
     public long NextId { get; init; }
 

@@ -7,7 +7,7 @@ namespace FlyMQ.Metadata.Schemas;
 /// The state of the schema registry, as a part of <see cref="ClusterImage"/>. Immutable. A schema is kept for as long as
 /// a version has it, and a version for as long as a schema refers to it.
 /// </summary>
-internal sealed record SchemaImage
+public sealed record SchemaImage
 {
     /// <summary>The most that all schemas, subjects and settings may take on a node with plenty of memory.</summary>
     public const long PlentyBytes = 32L << 20;

@@ -4,7 +4,7 @@ using FlyMQ.Metadata.Encoding;
 namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>The numbers are stored.</summary>
-internal enum SchemaStepKind
+public enum SchemaStepKind
 {
     /// <summary>The subject is the mirror's, and gets the settings.</summary>
     Follow = 1,
@@ -21,7 +21,7 @@ internal enum SchemaStepKind
 
 /// <summary>One change of the registry by a mirror.</summary>
 /// <param name="Subject">May be <see cref="FollowedSubjects.Global"/>.</param>
-internal sealed record SchemaStep(SchemaStepKind Kind, string Subject, SchemaVersion? Version = null)
+public sealed record SchemaStep(SchemaStepKind Kind, string Subject, SchemaVersion? Version = null)
 {
     /// <summary>That of a version which is added.</summary>
     public StoredSchema? Schema { get; init; }

@@ -5,10 +5,10 @@ using FlyMQ.Metadata.Encoding;
 namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>Replaces the settings of a subject, or the global ones. Only proposers know what they mean.</summary>
-internal sealed record SetSchemaSettings(Guid Id, SchemaBasis Basis, ImmutableSortedDictionary<string, string> Settings)
+public sealed record SetSchemaSettings(Guid Id, SchemaBasis Basis, ImmutableSortedDictionary<string, string> Settings)
     : SchemaCommand(Id, Basis)
 {
-    internal override CommandType Type => CommandType.SetSchemaSettings;
+    public override CommandType Type => CommandType.SetSchemaSettings;
 
     internal static SetSchemaSettings Read(Guid id, ref MetadataReader reader) =>
         new(id, ReadBasis(ref reader), reader.Map());

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>One schema of the registry. The metadata never looks into its text, so no parser runs in the state machine or at a start.</summary>
-internal sealed record StoredSchema
+public sealed record StoredSchema
 {
     // Every release has to count alike. They stand for the objects and for the entries in the image's tables.
     private const int Overhead = 400,
@@ -48,10 +48,10 @@ internal sealed record StoredSchema
 
 /// <param name="Name">What the referring text calls it.</param>
 /// <param name="Fingerprint">That of the schema in <paramref name="Target"/>.</param>
-internal sealed record StoredReference(string Name, SubjectVersion Target, Guid Fingerprint);
+public sealed record StoredReference(string Name, SubjectVersion Target, Guid Fingerprint);
 
 /// <summary>One version of one subject. They are ordered by subject, and then by version.</summary>
-internal readonly record struct SubjectVersion(string Subject, int Version) : IComparable<SubjectVersion>
+public readonly record struct SubjectVersion(string Subject, int Version) : IComparable<SubjectVersion>
 {
     public int CompareTo(SubjectVersion other) =>
         string.CompareOrdinal(Subject, other.Subject) is var order and not 0 ? order : Version.CompareTo(other.Version);

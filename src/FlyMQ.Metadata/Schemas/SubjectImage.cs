@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>The versions and the own settings of one subject. A subject with neither is not kept.</summary>
-internal sealed record SubjectImage
+public sealed record SubjectImage
 {
     public static readonly SubjectImage Empty = new();
 
@@ -23,4 +23,4 @@ internal sealed record SubjectImage
 }
 
 /// <param name="IsDeleted">It is soft-deleted: its id stays readable, and its number taken.</param>
-internal sealed record SchemaVersion(int Number, int Id, bool IsDeleted);
+public sealed record SchemaVersion(int Number, int Id, bool IsDeleted);

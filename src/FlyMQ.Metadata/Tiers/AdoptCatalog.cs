@@ -10,7 +10,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// <param name="LeaderEpoch">The epoch in which its logs were compared with the bucket.</param>
 /// <param name="Pointer">It names the hold under which that was done. A reset needs that hold to last.</param>
 /// <param name="ResetEpoch">The epoch in which all replicas begin again at the tiered end. None if they keep their logs.</param>
-internal sealed record AdoptedPointer(
+public sealed record AdoptedPointer(
     TopicIdPartition Id,
     LeaderEpoch LeaderEpoch,
     TierPointer Pointer,
@@ -23,7 +23,7 @@ internal sealed record AdoptedPointer(
 /// </summary>
 /// <param name="Others">The strangers' catalogs of the same version.</param>
 /// <param name="Trash">The catalog's tiered topics that the cluster lacks.</param>
-internal sealed record AdoptCatalog(
+public sealed record AdoptCatalog(
     Guid Id,
     ObjectId Catalog,
     ImmutableArray<ObjectId> Others,
@@ -34,10 +34,10 @@ internal sealed record AdoptCatalog(
     /// <summary>The stranger may have gone on after its catalog. If it still runs, it has to find the next one newer than its own.</summary>
     private const long VersionGap = 1_000_000;
 
-    internal override CommandType Type => CommandType.AdoptCatalog;
+    public override CommandType Type => CommandType.AdoptCatalog;
 
     // Disks fill up while tiering is stopped.
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -6,7 +6,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>Why a partition is not backed up. The numbers are stored.</summary>
-internal enum BackupHoldup
+public enum BackupHoldup
 {
     /// <summary>The upload is under way.</summary>
     None = 0,
@@ -23,7 +23,7 @@ internal enum BackupHoldup
 /// <summary>A partition's part in backups. A request that nobody waits for any more is still answered, so none expires.</summary>
 /// <param name="AskedAt">The image version of the last <see cref="RequestBackup"/> that has named the partition.</param>
 /// <param name="DoneFor">The version of the last request whose records the pointer has.</param>
-internal readonly record struct BackupState(long AskedAt, long DoneFor, BackupHoldup Holdup)
+public readonly record struct BackupState(long AskedAt, long DoneFor, BackupHoldup Holdup)
 {
     /// <summary>The image version of the <see cref="CloseTopics"/> since which it takes no records; else 0.</summary>
     public long ClosedAt { get; init; }
@@ -40,12 +40,12 @@ internal readonly record struct BackupState(long AskedAt, long DoneFor, BackupHo
 /// Asks the controller for a catalog, and then the leaders of these partitions for all their records. It needs
 /// <see cref="MetadataVersions.Backups"/>.
 /// </summary>
-internal sealed record RequestBackup(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
+public sealed record RequestBackup(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.RequestBackup;
+    public override CommandType Type => CommandType.RequestBackup;
 
     // A deletion that frees a full disk waits for it.
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Partitions, static (w, id) =>
         {
@@ -87,14 +87,14 @@ internal sealed record RequestBackup(Guid Id, ImmutableArray<TopicIdPartition> P
 }
 
 /// <param name="DoneFor">Raises <see cref="BackupState.DoneFor"/>.</param>
-internal sealed record BackupReport(TopicIdPartition Id, LeaderEpoch LeaderEpoch, long DoneFor, BackupHoldup Holdup);
+public sealed record BackupReport(TopicIdPartition Id, LeaderEpoch LeaderEpoch, long DoneFor, BackupHoldup Holdup);
 
 /// <summary>Leaders answer a <see cref="RequestBackup"/>. It needs <see cref="MetadataVersions.Backups"/>.</summary>
-internal sealed record ReportBackups(Guid Id, ImmutableArray<BackupReport> Reports) : MetadataCommand(Id)
+public sealed record ReportBackups(Guid Id, ImmutableArray<BackupReport> Reports) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReportBackups;
+    public override CommandType Type => CommandType.ReportBackups;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Reports, static (w, report) =>
         {

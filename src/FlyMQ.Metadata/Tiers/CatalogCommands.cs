@@ -8,10 +8,10 @@ namespace FlyMQ.Metadata.Tiers;
 /// A step in the writing of a catalog. It tells of the catalogs in the bucket that the controller does not know. The
 /// state machine judges them, because the controller's image may be old. It needs <see cref="MetadataVersions.Tiering"/>.
 /// </summary>
-internal abstract record CatalogCommand(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
+public abstract record CatalogCommand(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
     : MetadataCommand(Id)
 {
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -33,13 +33,13 @@ internal abstract record CatalogCommand(Guid Id, ObjectId Catalog, ImmutableArra
 }
 
 /// <summary>Notes a catalog's id before it is written, so that no later controller takes it for a stranger's.</summary>
-internal sealed record ReserveCatalog(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
+public sealed record ReserveCatalog(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
     : CatalogCommand(Id, Catalog, Unknown)
 {
     /// <summary>A bucket that lists and refuses writes makes one reservation for each attempt.</summary>
     private const int MaxReserved = 1024;
 
-    internal override CommandType Type => CommandType.ReserveCatalog;
+    public override CommandType Type => CommandType.ReserveCatalog;
 
     internal static ReserveCatalog Read(Guid id, ref MetadataReader reader) =>
         new(id, TierCodec.ReadId(ref reader), reader.List(TierCodec.ReadId));
@@ -52,13 +52,13 @@ internal sealed record ReserveCatalog(Guid Id, ObjectId Catalog, ImmutableArray<
 }
 
 /// <summary>The bucket has a reserved catalog. Whatever the commits in its image have freed may be deleted now.</summary>
-internal sealed record AnnounceCatalog(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
+public sealed record AnnounceCatalog(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
     : CatalogCommand(Id, Catalog, Unknown)
 {
     /// <inheritdoc cref="TierImage.CatalogAtMs"/>
     public long AtMs { get; init; }
 
-    internal override CommandType Type => CommandType.AnnounceCatalog;
+    public override CommandType Type => CommandType.AnnounceCatalog;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -79,9 +79,9 @@ internal sealed record AnnounceCatalog(Guid Id, ObjectId Catalog, ImmutableArray
 }
 
 /// <summary>Ends all uploads that are under way, so that a sweep can delete the objects that no pointer names.</summary>
-internal sealed record FenceUploads(Guid Id) : MetadataCommand(Id)
+public sealed record FenceUploads(Guid Id) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.FenceUploads;
+    public override CommandType Type => CommandType.FenceUploads;
 
     internal override void Write(MetadataWriter writer) { }
 

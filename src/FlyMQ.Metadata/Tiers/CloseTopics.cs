@@ -8,11 +8,11 @@ namespace FlyMQ.Metadata.Tiers;
 /// Has tiered topics refuse records, so that the backup before their deletion gets all of them, or take records again. It
 /// needs <see cref="MetadataVersions.Backups"/>.
 /// </summary>
-internal sealed record CloseTopics(Guid Id, ImmutableArray<Guid> TopicIds, bool IsClosed) : MetadataCommand(Id)
+public sealed record CloseTopics(Guid Id, ImmutableArray<Guid> TopicIds, bool IsClosed) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.CloseTopics;
+    public override CommandType Type => CommandType.CloseTopics;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

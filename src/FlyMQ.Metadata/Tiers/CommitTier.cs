@@ -9,7 +9,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// <summary>A leader's change of one pointer.</summary>
 /// <param name="Revision">That of the pointer which the leader has built on.</param>
 /// <param name="Start">Raises the pointer's start.</param>
-internal sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, long Revision, Offset Start)
+public sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, long Revision, Offset Start)
 {
     /// <summary>Null if only the start or the bytes change.</summary>
     public ManifestLink? Manifest { get; init; }
@@ -22,11 +22,11 @@ internal sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, 
 /// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself. It needs
 /// <see cref="MetadataVersions.Tiering"/>.
 /// </summary>
-internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) : MetadataCommand(Id)
+public sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.CommitTier;
+    public override CommandType Type => CommandType.CommitTier;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Changes, static (w, change) =>
         {

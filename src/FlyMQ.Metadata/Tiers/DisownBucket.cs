@@ -7,11 +7,11 @@ namespace FlyMQ.Metadata.Tiers;
 /// The cluster is a copy, and its original may still run. So every catalog in the bucket is a stranger's until an
 /// adoption. It needs <see cref="MetadataVersions.Backups"/>.
 /// </summary>
-internal sealed record DisownBucket(Guid Id) : MetadataCommand(Id)
+public sealed record DisownBucket(Guid Id) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.DisownBucket;
+    public override CommandType Type => CommandType.DisownBucket;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal static void Disown(ImageEdit edit)
     {

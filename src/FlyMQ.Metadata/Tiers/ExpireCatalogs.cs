@@ -9,11 +9,11 @@ namespace FlyMQ.Metadata.Tiers;
 /// </summary>
 /// <param name="KeptFrom">That of the first catalog that stays.</param>
 /// <param name="Fence">That catalog's.</param>
-internal sealed record ExpireCatalogs(Guid Id, long KeptFrom, long Fence) : MetadataCommand(Id)
+public sealed record ExpireCatalogs(Guid Id, long KeptFrom, long Fence) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ExpireCatalogs;
+    public override CommandType Type => CommandType.ExpireCatalogs;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer)
     {

@@ -9,14 +9,14 @@ namespace FlyMQ.Metadata.Tiers;
 /// Has these tiered partitions take no records, and ends any earlier hold. So an adoption knows all that it gives up. It
 /// needs <see cref="MetadataVersions.Tiering"/>.
 /// </summary>
-internal sealed record HoldPartitions(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
+public sealed record HoldPartitions(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {
     /// <summary>The controller ends a hold that it has seen for so long.</summary>
     public const int LongestMs = 600_000;
 
-    internal override CommandType Type => CommandType.HoldPartitions;
+    public override CommandType Type => CommandType.HoldPartitions;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Partitions, static (w, id) =>
         {

@@ -10,7 +10,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// The values that topics take from their nodes. The catalog and the trash keep them, because a restore may meet other
 /// files and other cluster keys. Pure.
 /// </summary>
-internal static class InheritedConfigs
+public static class InheritedConfigs
 {
     private const string Policy = "cleanup.policy";
     private const string MinInSync = "min.insync.replicas";
@@ -91,12 +91,12 @@ internal static class InheritedConfigs
 }
 
 /// <summary>The controller tells its <see cref="InheritedConfigs"/>. It needs <see cref="MetadataVersions.Backups"/>.</summary>
-internal sealed record NoteInheritedConfigs(Guid Id, ImmutableSortedDictionary<string, string> Values)
+public sealed record NoteInheritedConfigs(Guid Id, ImmutableSortedDictionary<string, string> Values)
     : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.NoteInheritedConfigs;
+    public override CommandType Type => CommandType.NoteInheritedConfigs;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.Map(Values);
 

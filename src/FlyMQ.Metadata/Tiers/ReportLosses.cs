@@ -6,7 +6,7 @@ using FlyMQ.Records;
 
 namespace FlyMQ.Metadata.Tiers;
 
-internal enum LossStage
+public enum LossStage
 {
     /// <summary>The bucket has all that the pointer needs.</summary>
     None = 0,
@@ -25,7 +25,7 @@ internal enum LossStage
 /// <param name="Start">The first lost offset.</param>
 /// <param name="End">The offset after the last. Whole records may lie between the two.</param>
 /// <param name="Offsets">The number of lost offsets.</param>
-internal sealed record TierLoss(TopicIdPartition Id, LossStage Stage, Offset Start, Offset End, long Offsets)
+public sealed record TierLoss(TopicIdPartition Id, LossStage Stage, Offset Start, Offset End, long Offsets)
 {
     /// <summary>Ranges that a reader has found damaged. A listing does not show that.</summary>
     public ImmutableArray<ObjectId> Suspects { get; init; } = [];
@@ -68,12 +68,12 @@ internal sealed record TierLoss(TopicIdPartition Id, LossStage Stage, Offset Sta
 }
 
 /// <summary>Tells all nodes what the bucket lacks, or no longer lacks. It needs <see cref="MetadataVersions.Backups"/>.</summary>
-internal sealed record ReportLosses(Guid Id, ImmutableArray<TierLoss> Losses) : MetadataCommand(Id)
+public sealed record ReportLosses(Guid Id, ImmutableArray<TierLoss> Losses) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ReportLosses;
+    public override CommandType Type => CommandType.ReportLosses;
 
     // Disks fill up until a loss is mended.
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Losses, TierLoss.Write);
 

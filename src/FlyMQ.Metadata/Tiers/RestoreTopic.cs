@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// <see cref="MetadataVersions.Tiering"/>.
 /// </summary>
 /// <param name="Topic">Has as many partitions as the source. Its id is only the random part of the real one.</param>
-internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) : MetadataCommand(Id)
+public sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) : MetadataCommand(Id)
 {
     /// <summary>
     /// The source as a catalog has it, or as the restore has cut it. If it is null, the source is looked up when the
@@ -28,7 +28,7 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
     /// </summary>
     public long ReliesOn { get; init; }
 
-    internal override CommandType Type => CommandType.RestoreTopic;
+    public override CommandType Type => CommandType.RestoreTopic;
 
     internal override void Write(MetadataWriter writer)
     {
@@ -130,9 +130,9 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
 }
 
 /// <summary>Restored partitions have their own copies of all that they need. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
-internal sealed record ForgetSources(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
+public sealed record ForgetSources(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ForgetSources;
+    public override CommandType Type => CommandType.ForgetSources;
 
     internal override void Write(MetadataWriter writer) => writer.List(Partitions, static (w, id) =>
         {

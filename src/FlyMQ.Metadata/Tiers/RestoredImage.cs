@@ -9,7 +9,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// <param name="ClusterId">A new one, so that the cluster has a folder of its own in the bucket.</param>
 /// <param name="Nodes">The voters. They get all replicas.</param>
 /// <param name="Seed">The one on which the restore runs. It alone has the logs of the brokers' own topics.</param>
-internal sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret, ImmutableArray<int> Nodes, int Seed)
+public sealed record RestoredImage(Guid ClusterId, ImmutableArray<byte> Secret, ImmutableArray<int> Nodes, int Seed)
 {
     /// <summary>The seed's. Topics keep the values that they would inherit differently from it.</summary>
     public ConfigResolver Configs { get; init; } = new(Seed, ClusterImage.NoConfigs);

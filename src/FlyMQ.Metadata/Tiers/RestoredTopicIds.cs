@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// The id of a restored topic ends in the image version of its creation. Its objects are copies and have older versions,
 /// so a sweep whose catalog is from before the restore would otherwise take them for a deleted topic's.
 /// </summary>
-internal static class RestoredTopicIds
+public static class RestoredTopicIds
 {
     public const long MaxVersion = (1L << 48) - 1;
 

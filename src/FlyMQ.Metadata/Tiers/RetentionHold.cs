@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Tiers;
 /// </summary>
 /// <param name="End">The offset after the restored records.</param>
 /// <param name="Records">The records that would go without the hold, as the leader has last counted them.</param>
-internal sealed record RetentionHold(Offset End, long Records = 0)
+public sealed record RetentionHold(Offset End, long Records = 0)
 {
     /// <summary>Gives a restored partition its hold, and notes its end.</summary>
     public static TierPointer On(TierPointer pointer, ClusterImage image)
@@ -22,15 +22,15 @@ internal sealed record RetentionHold(Offset End, long Records = 0)
 }
 
 /// <param name="Records">Null ends the hold.</param>
-internal readonly record struct HoldChange(TopicIdPartition Id, long? Records);
+public readonly record struct HoldChange(TopicIdPartition Id, long? Records);
 
 /// <summary>Counts or ends the <see cref="RetentionHold"/> of partitions that have one.</summary>
-internal sealed record ChangeRetentionHolds(Guid Id, ImmutableArray<HoldChange> Changes) : MetadataCommand(Id)
+public sealed record ChangeRetentionHolds(Guid Id, ImmutableArray<HoldChange> Changes) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.ChangeRetentionHolds;
+    public override CommandType Type => CommandType.ChangeRetentionHolds;
 
     // Retention may be what frees a full disk.
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(Changes, static (w, change) =>
         {

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>The structures of tiering in commands and images. A field is only ever appended.</summary>
-internal static class TierCodec
+public static class TierCodec
 {
     public static void Write(MetadataWriter writer, ObjectId id)
     {

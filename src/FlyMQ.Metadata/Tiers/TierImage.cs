@@ -4,10 +4,10 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Tiers;
 
 /// <param name="Version">That of the image in which it has left the trash.</param>
-internal readonly record struct GivenUpTopic(Guid Id, long Version);
+public readonly record struct GivenUpTopic(Guid Id, long Version);
 
 /// <summary>What the cluster knows of its bucket as a whole.</summary>
-internal sealed record TierImage
+public sealed record TierImage
 {
     /// <summary>Uploads that began below this image version cannot be committed any more.</summary>
     public long Fence { get; init; }

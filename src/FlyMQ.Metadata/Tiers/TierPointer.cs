@@ -5,13 +5,13 @@ namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>Names an object in the bucket. No two objects have the same id, so none is ever overwritten.</summary>
 /// <param name="Version">The version of the writer's image. A catalog holds that very image.</param>
-internal readonly record struct ObjectId(long Version, Guid Random);
+public readonly record struct ObjectId(long Version, Guid Random);
 
 /// <summary>A manifest in the bucket.</summary>
 /// <param name="End">The offset after its last range.</param>
 /// <param name="EndEpoch">The leader epoch of that range's last record.</param>
 /// <param name="Bytes">The size of the manifest itself.</param>
-internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch)
+public sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEpoch EndEpoch)
 {
     /// <summary>The cleaned offset. Below it no key has two records and no record is aborted. Only a repair lowers it.</summary>
     public Offset CleanedBelow { get; init; }
@@ -23,7 +23,7 @@ internal sealed record ManifestLink(ObjectId Id, int Bytes, Offset End, LeaderEp
 /// <summary>What the bucket has of one partition: all records from <see cref="Start"/> to <see cref="End"/>.</summary>
 /// <param name="Since">The image version at which tiering was switched on for the partition, or it was restored or reset.</param>
 /// <param name="Revision">The image version that has set the manifest, or else <paramref name="Since"/>.</param>
-internal sealed record TierPointer(long Since, long Revision)
+public sealed record TierPointer(long Since, long Revision)
 {
     /// <summary>Records below it are deleted. It never falls, and may pass <see cref="End"/>.</summary>
     public Offset Start { get; init; }

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>A deleted tiered topic as it last was. The sweep keeps the objects that its pointers name.</summary>
 /// <param name="DeletedAtMs">By the clock of the node that has proposed the deletion, since 1970.</param>
-internal sealed record TrashedTopic(TopicImage Topic, long DeletedAtMs)
+public sealed record TrashedTopic(TopicImage Topic, long DeletedAtMs)
 {
     // Every release has to count alike.
     private const int TopicBytes = 700;
@@ -20,7 +20,7 @@ internal sealed record TrashedTopic(TopicImage Topic, long DeletedAtMs)
 }
 
 /// <summary>The deleted tiered topics that can still be restored. Only <see cref="EmptyTrash"/> gives one up.</summary>
-internal sealed class TopicTrash
+public sealed class TopicTrash
 {
     public static readonly TopicTrash Empty = new(ImmutableDictionary<Guid, TrashedTopic>.Empty, 0);
 
@@ -51,11 +51,11 @@ internal sealed class TopicTrash
 }
 
 /// <summary>Gives up deleted topics, so that a sweep deletes their objects. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
-internal sealed record EmptyTrash(Guid Id, ImmutableArray<Guid> TopicIds) : MetadataCommand(Id)
+public sealed record EmptyTrash(Guid Id, ImmutableArray<Guid> TopicIds) : MetadataCommand(Id)
 {
-    internal override CommandType Type => CommandType.EmptyTrash;
+    public override CommandType Type => CommandType.EmptyTrash;
 
-    internal override bool IsVital => true;
+    public override bool IsVital => true;
 
     internal override void Write(MetadataWriter writer) => writer.List(TopicIds, static (w, id) => w.Uuid(id));
 

@@ -1,11 +1,10 @@
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Server.Health;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The phase of the process and the sources of its facts. The process writes it, the monitor reads it; both from any thread.</summary>
-internal sealed class BrokerWatch(TimeProvider time)
+public sealed class BrokerWatch(TimeProvider time)
 {
     private readonly AutoResetEvent _changed = new(initialState: false);
     private Life _life = new(HealthPhase.Starting);
@@ -45,7 +44,7 @@ internal sealed class BrokerWatch(TimeProvider time)
         _changed.Set();
     }
 
-    internal sealed record Life(HealthPhase Phase)
+    public sealed record Life(HealthPhase Phase)
     {
         public string? FailureReason { get; init; }
 

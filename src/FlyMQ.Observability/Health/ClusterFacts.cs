@@ -7,7 +7,7 @@ namespace FlyMQ.Observability.Health;
 /// <param name="Behind">The partitions with a leader in which this node is not in sync.</param>
 /// <param name="Example">One of them with its leader, in words.</param>
 /// <param name="NodesAway">Other nodes that are fenced or shut down.</param>
-internal sealed record ClusterFacts(bool IsCatchingUp, int Behind, string? Example, IReadOnlyList<int> NodesAway)
+public sealed record ClusterFacts(bool IsCatchingUp, int Behind, string? Example, IReadOnlyList<int> NodesAway)
 {
     public bool IsDemoted { get; init; }
 

@@ -3,7 +3,7 @@ using FlyMQ.Metadata;
 namespace FlyMQ.Observability.Health;
 
 /// <summary>Finds a node's <see cref="ClusterFacts"/> in the image. Only the health monitor calls it.</summary>
-internal sealed class ClusterWatch(int nodeId)
+public sealed class ClusterWatch(int nodeId)
 {
     private ClusterImage? _image;
     private ClusterFacts _facts = new(IsCatchingUp: true, Behind: 0, Example: null, NodesAway: []);

@@ -1,6 +1,6 @@
 namespace FlyMQ.Observability.Health;
 
-internal sealed class ConnectionsCheck(Problem? problem, int open, int limit) : HealthCheck(problem)
+public sealed class ConnectionsCheck(Problem? problem, int open, int limit) : HealthCheck(problem)
 {
     public int Open => open;
 

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The guide's JSON; its fields come first and under its names.</summary>
-internal sealed record HealthBody(string Status, HealthChecks Checks, string Uptime, string Version)
+public sealed record HealthBody(string Status, HealthChecks Checks, string Uptime, string Version)
 {
     public const string Healthy = "healthy", Degraded = "degraded", Unhealthy = "unhealthy";
 

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace FlyMQ.Observability.Health;
 
 /// <summary>One entry of <c>checks</c>; what only some have is in those that derive from it.</summary>
-internal class HealthCheck(Problem? problem)
+public class HealthCheck(Problem? problem)
 {
     [JsonPropertyOrder(-1)]
     public string Status => HealthBody.StatusOf(problem);

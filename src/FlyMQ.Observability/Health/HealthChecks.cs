@@ -1,7 +1,7 @@
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The guide's three, then ours.</summary>
-internal sealed record HealthChecks(
+public sealed record HealthChecks(
     StorageCheck Storage,
     ClusterCheck Cluster,
     MemoryCheck Memory,

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Observability.Health;
 

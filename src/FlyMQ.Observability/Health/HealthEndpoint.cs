@@ -1,12 +1,11 @@
 using System.Net;
-using FlyMQ.Server.Options;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Observability.Health;
 
 /// <summary>Probe, monitor and sockets, from before recovery to the end of the process.</summary>
-internal sealed class HealthEndpoint : IDisposable
+public sealed class HealthEndpoint : IDisposable
 {
     private readonly StorageProbe _probe;
     private readonly HealthMonitor _monitor;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Observability.Health;
 
 /// <summary>Log lines of the health endpoint (ids 7100–7199).</summary>
-internal sealed partial class HealthEvents(ILogger logger)
+public sealed partial class HealthEvents(ILogger logger)
 {
     [LoggerMessage(7100, LogLevel.Information, "Health checks on {Addresses}")]
     private static partial void Listening(ILogger logger, string addresses);

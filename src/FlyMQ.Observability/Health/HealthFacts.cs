@@ -1,5 +1,3 @@
-using FlyMQ.Server.Health;
-
 namespace FlyMQ.Observability.Health;
 
 /// <summary>Everything the verdict is made of, at one moment. Immutable: the monitor publishes it, the endpoint's threads read it.</summary>

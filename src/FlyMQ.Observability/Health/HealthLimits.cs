@@ -1,9 +1,7 @@
-using FlyMQ.Server.Options;
-
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The thresholds of the health checks.</summary>
-internal sealed record HealthLimits
+public sealed record HealthLimits
 {
     private static readonly HealthOptions Default = new();
 

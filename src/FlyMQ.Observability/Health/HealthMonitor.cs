@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using FlyMQ.Observability.Process;
-using FlyMQ.Server.Health;
 
 namespace FlyMQ.Observability.Health;
 

@@ -1,6 +1,7 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Probing;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Observability.Health;
 
 /// <summary>The health endpoint, and what it judges by.</summary>
 public sealed record HealthOptions

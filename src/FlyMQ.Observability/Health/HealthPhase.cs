@@ -1,7 +1,7 @@
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The phases of the process' life.</summary>
-internal enum HealthPhase
+public enum HealthPhase
 {
     /// <summary>Up to the first answer to a client; recovery is part of it.</summary>
     Starting,

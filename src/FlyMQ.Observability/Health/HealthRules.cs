@@ -1,5 +1,4 @@
 using System.Globalization;
-using FlyMQ.Server.Health;
 
 namespace FlyMQ.Observability.Health;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Broker.Network;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Observability.Health;
 

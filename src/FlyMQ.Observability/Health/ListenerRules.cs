@@ -1,13 +1,13 @@
 using System.Net;
+using FlyMQ.Broker.Network;
 using FlyMQ.Metadata;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Observability.Health;
 
 /// <summary>Finds advertised addresses by which clients cannot reach a node of a cluster. Pure.</summary>
 /// <param name="IsSpread">The nodes have different hosts, so loopback may not lead to them.</param>
 /// <param name="OnLoopback">The names of this node's listeners that bind only loopback.</param>
-internal sealed record ListenerRules(bool IsSpread, IReadOnlyList<string> OnLoopback)
+public sealed record ListenerRules(bool IsSpread, IReadOnlyList<string> OnLoopback)
 {
     public Problem? ProblemOf(ClusterImage image, int nodeId)
     {

@@ -1,6 +1,6 @@
 namespace FlyMQ.Observability.Health;
 
-internal sealed class MemoryCheck(Problem? problem, long usedMb, long limitMb) : HealthCheck(problem)
+public sealed class MemoryCheck(Problem? problem, long usedMb, long limitMb) : HealthCheck(problem)
 {
     /// <summary>Resident memory, in MiB.</summary>
     public long UsedMb => usedMb;

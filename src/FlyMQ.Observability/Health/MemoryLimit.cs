@@ -1,9 +1,9 @@
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Observability.Health;
 
 /// <summary>The memory that this process may have: the smallest limit of its control groups, or all of the machine's.</summary>
-internal static class MemoryLimit
+public static class MemoryLimit
 {
     private const int HeapEighths = 7;
 

@@ -1,6 +1,6 @@
 namespace FlyMQ.Observability.Health;
 
-internal sealed class RecoveryCheck(Problem? problem, int? percent, long? secondsLeft) : HealthCheck(problem)
+public sealed class RecoveryCheck(Problem? problem, int? percent, long? secondsLeft) : HealthCheck(problem)
 {
     /// <summary>The part of the journal that has been replayed, in percent; null while it is unknown.</summary>
     public int? Percent => percent;

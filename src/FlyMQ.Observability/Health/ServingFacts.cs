@@ -1,10 +1,9 @@
 using FlyMQ.Broker;
 using FlyMQ.Broker.Probing;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Observability.Health;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Storage;
 
-namespace FlyMQ.Server.Health;
+namespace FlyMQ.Observability.Health;
 
 /// <summary>Facts about a broker that serves clients. Reading them takes no lock of the message path and never waits.</summary>
 public sealed record ServingFacts
@@ -21,13 +20,13 @@ public sealed record ServingFacts
     /// <summary>Logs that take no more writes.</summary>
     public int FencedLogs { get; init; }
 
-    internal const int MaxNames = 5;
+    public const int MaxNames = 5;
 
     /// <summary>Some of the <see cref="FencedLogs"/>, as <c>topic-partition</c>.</summary>
-    internal IReadOnlyList<string> FencedNames { get; init; } = [];
+    public IReadOnlyList<string> FencedNames { get; init; } = [];
 
     /// <summary>Logs that take writes, although a file of theirs is missing or damaged.</summary>
-    internal int DamagedLogs { get; init; }
+    public int DamagedLogs { get; init; }
 
     /// <summary>Partitions of <c>__consumer_offsets</c> that this broker leads.</summary>
     public int GroupShards { get; init; }
@@ -42,7 +41,7 @@ public sealed record ServingFacts
     public string? NearlyFullGroupMemory { get; init; }
 
     /// <inheritdoc cref="IFeature.Problems"/>
-    internal IReadOnlyList<FeatureProblem> FeatureProblems { get; init; } = [];
+    public IReadOnlyList<FeatureProblem> FeatureProblems { get; init; } = [];
 
     /// <summary>Work was refused in the last minute, because it found no memory.</summary>
     public bool RefusedForMemory { get; init; }
@@ -61,10 +60,10 @@ public sealed record ServingFacts
     public bool Fenced { get; init; }
 
     /// <summary>Null on a single node.</summary>
-    internal ClusterFacts? Cluster { get; init; }
+    public ClusterFacts? Cluster { get; init; }
 
     /// <summary>The other nodes have gone on without this one, or it hears none of them.</summary>
-    internal bool IsCutOff { get; init; }
+    public bool IsCutOff { get; init; }
 
     public int Connections { get; init; }
 
@@ -80,13 +79,13 @@ public sealed record ServingFacts
     public IReadOnlyList<string> Anonymous { get; init; } = [];
 
     /// <summary>The reason why the broker's certificate is not valid now; null if it is, or there is none.</summary>
-    internal string? CertificateInvalidity { get; init; }
+    public string? CertificateInvalidity { get; init; }
 
     /// <summary>A sentence about an advertised host that the certificate is not for; null if there is none.</summary>
-    internal string? MissingCertificateName { get; init; }
+    public string? MissingCertificateName { get; init; }
 
     /// <summary>The warning that any authority of the machine may issue the certificates of clients; null if there is no need for one.</summary>
-    internal string? ForeignCertificates { get; init; }
+    public string? ForeignCertificates { get; init; }
 
     /// <summary>The limit of connections follows from that of open files.</summary>
     public bool IsConnectionLimitOfFiles { get; init; }

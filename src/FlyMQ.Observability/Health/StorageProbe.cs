@@ -1,12 +1,12 @@
 using System.Diagnostics;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Observability.Health;
 
 /// <summary>
 /// Writes a page to the data folder at each interval, flushes it and takes the time, on a thread of its own: a disk that hangs holds nobody else.
 /// </summary>
-internal sealed class StorageProbe : IDisposable
+public sealed class StorageProbe : IDisposable
 {
     public const string FileName = ".health";
 

@@ -1,6 +1,6 @@
 namespace FlyMQ.Observability.Health;
 
-internal sealed class ThreadPoolCheck(Problem? problem, PoolFacts pool) : HealthCheck(problem)
+public sealed class ThreadPoolCheck(Problem? problem, PoolFacts pool) : HealthCheck(problem)
 {
     /// <summary>Items that wait for a thread.</summary>
     public long Queued => pool.Queued;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Process;
 
 namespace FlyMQ.Observability.Meters;
@@ -8,7 +8,7 @@ namespace FlyMQ.Observability.Meters;
 /// The page's metrics as instruments of .NET, for <c>dotnet-counters</c> and whatever listens within the process. Each sample's name is an instrument, so a histogram
 /// is three: there is no observable histogram, and one that is recorded would count a second time, and only from when somebody listens.
 /// </summary>
-internal sealed class BrokerMeter : IDisposable
+public sealed class BrokerMeter : IDisposable
 {
     public const string Name = "FlyMQ";
     private readonly MeterReading _reading;

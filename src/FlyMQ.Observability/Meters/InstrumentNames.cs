@@ -1,4 +1,4 @@
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Meters;
 

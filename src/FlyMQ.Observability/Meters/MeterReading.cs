@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Meters;
 
@@ -12,7 +12,7 @@ namespace FlyMQ.Observability.Meters;
 /// does not end in time or fails, the instruments show nothing for a moment, and no second walk begins while the first goes on.
 /// </remarks>
 /// <param name="walk">Shows every metric to a sink.</param>
-internal sealed class MeterReading(Func<IMetricSink, CancellationToken, Task> walk, TimeProvider time, MeterEvents events) : IDisposable
+public sealed class MeterReading(Func<IMetricSink, CancellationToken, Task> walk, TimeProvider time, MeterEvents events) : IDisposable
 {
     /// <summary>How long the samples of one walk are reused. A listener reads all instruments in one pass, so reads closer together than this share a walk. Becomes twice the duration of a walk if that is longer.</summary>
     internal static readonly TimeSpan Young = TimeSpan.FromMilliseconds(500);

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Storage;
 

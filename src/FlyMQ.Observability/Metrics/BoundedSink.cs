@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Observability.Metrics;

@@ -1,5 +1,5 @@
-using FlyMQ.Broker;
-using FlyMQ.Broker.Lag;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
 

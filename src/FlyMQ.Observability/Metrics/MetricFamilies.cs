@@ -1,4 +1,5 @@
-using static FlyMQ.Observability.Metrics.MetricType;
+using FlyMQ.Broker.Metrics;
+using static FlyMQ.Broker.Metrics.MetricType;
 
 namespace FlyMQ.Observability.Metrics;
 

@@ -1,4 +1,5 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Partitions;
@@ -14,7 +15,7 @@ namespace FlyMQ.Observability.Metrics;
 /// <param name="sections">The sections of the page, in their order.</param>
 /// <param name="maxSeries">The most series of a page.</param>
 /// <param name="maxBytes">The most bytes of a page.</param>
-internal sealed class MetricsPage(
+public sealed class MetricsPage(
     KafkaBroker? broker, IMetadataQuorum metadata, IReadOnlyList<IMetricsSection> sections, long maxSeries = long.MaxValue, long maxBytes = long.MaxValue)
 {
     /// <summary>Every family there is, in the page's order.</summary>

@@ -1,4 +1,5 @@
-using FlyMQ.Broker;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Partitions;
 
 namespace FlyMQ.Observability.Metrics;

@@ -1,10 +1,9 @@
 using FlyMQ.Observability.Process;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Observability.Otlp;
 
 /// <summary>The attributes of the OpenTelemetry resource that names this broker. Every signal carries them.</summary>
-internal static class BrokerResource
+public static class BrokerResource
 {
     /// <param name="options">The service's name and further attributes.</param>
     /// <param name="nodeId">The node's number, which other clusters have as well.</param>

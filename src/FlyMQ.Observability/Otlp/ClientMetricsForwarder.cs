@@ -1,6 +1,5 @@
 using System.Threading.Channels;
-using FlyMQ.Broker.Telemetry;
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.ClientMetrics;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Observability.Otlp;
@@ -9,7 +8,7 @@ namespace FlyMQ.Observability.Otlp;
 /// Posts what clients push to an OTLP endpoint, one at a time, from a queue bounded in number and bytes. An endpoint that does not take them costs a
 /// counter, and a line in the log when that begins and when it ends.
 /// </summary>
-internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisposable
+public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisposable
 {
     /// <summary>A push a second from each of some hundred clients, while the endpoint takes a second.</summary>
     private const int MaxQueued = 256, MaxQueuedBytes = 16 << 20;

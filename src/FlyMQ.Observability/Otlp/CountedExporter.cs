@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using FlyMQ.Server.Options;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 

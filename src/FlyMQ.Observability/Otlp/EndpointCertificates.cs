@@ -1,7 +1,6 @@
 using System.Net.Security;
 using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Security.Certificates;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Observability.Otlp;
 

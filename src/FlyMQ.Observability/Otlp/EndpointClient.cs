@@ -6,7 +6,7 @@ namespace FlyMQ.Observability.Otlp;
 /// The broker as an HTTP client of one server. It reads the files for TLS before each request, and connects anew when
 /// they have changed. While the new files cannot be used, the old ones stay. Used by one request at a time.
 /// </summary>
-internal sealed class EndpointClient : IDisposable
+public sealed class EndpointClient : IDisposable
 {
     private readonly EndpointSettings _settings;
     private readonly EndpointEvents _events;

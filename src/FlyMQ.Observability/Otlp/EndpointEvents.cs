@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace FlyMQ.Observability.Otlp;
 
 /// <summary>Log lines about the servers that the broker calls over HTTP (ids 7460–7469).</summary>
-internal sealed partial class EndpointEvents(ILogger logger)
+public sealed partial class EndpointEvents(ILogger logger)
 {
     [LoggerMessage(
         7460,

@@ -5,7 +5,7 @@ namespace FlyMQ.Observability.Otlp;
 
 /// <summary>How the broker reaches a server over HTTP: a collector, or the issuer of tokens.</summary>
 /// <param name="KeyPrefix">The start of the names of the files' keys, for messages.</param>
-internal sealed record EndpointSettings(string KeyPrefix)
+public sealed record EndpointSettings(string KeyPrefix)
 {
     /// <summary>A file of certificates in PEM; null for those that the machine trusts.</summary>
     public string? Authorities { get; init; }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Observability.Otlp;
 
 /// <summary>How something is carried over OTLP.</summary>
 public enum OtlpProtocol
@@ -27,14 +27,14 @@ public enum OtlpTls
 /// <summary>The connection to an OTLP endpoint. Traces and metrics have the same keys for it.</summary>
 public sealed record OtlpConnection
 {
-    internal const int DefaultTimeoutMs = 10_000;
-    internal const string GrpcName = "grpc", HttpProtobufName = "http/protobuf", FileForm = "a file's path";
+    public const int DefaultTimeoutMs = 10_000;
+    public const string GrpcName = "grpc", HttpProtobufName = "http/protobuf", FileForm = "a file's path";
 
     private readonly string _path;
 
     /// <param name="keyPrefix">The start of the names of its keys, for messages.</param>
     /// <param name="path">The signal's standard path.</param>
-    internal OtlpConnection(string keyPrefix, string path) => (KeyPrefix, _path) = (keyPrefix, path);
+    public OtlpConnection(string keyPrefix, string path) => (KeyPrefix, _path) = (keyPrefix, path);
 
     public OtlpEndpoint Endpoint { get; init; } = OtlpEndpoint.Local;
 

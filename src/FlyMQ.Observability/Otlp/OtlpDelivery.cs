@@ -4,4 +4,4 @@ namespace FlyMQ.Observability.Otlp;
 /// <param name="Accepted">The spans or points that the endpoint has kept.</param>
 /// <param name="Rejected">Those that it has left out of requests that it took.</param>
 /// <param name="Problem">The reason why it did not take all requests, in sentences; null if it did.</param>
-internal readonly record struct OtlpDelivery(long Accepted, long Rejected, string? Problem);
+public readonly record struct OtlpDelivery(long Accepted, long Rejected, string? Problem);

@@ -1,11 +1,11 @@
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Observability.Otlp;
 
 /// <summary>The address that spans or metrics are sent to. <c>localhost:4317</c> means http, as in OpenTelemetry's own examples; as a URI it would have the scheme <c>localhost</c>.</summary>
 public sealed record OtlpEndpoint
 {
-    internal const string AcceptedForms = "host:port, or http:// or https:// with a host and a path, without user and query: tokens go into headers";
+    public const string AcceptedForms = "host:port, or http:// or https:// with a host and a path, without user and query: tokens go into headers";
 
-    internal const string Masked = "********";
+    public const string Masked = "********";
 
     private readonly string _text;
 
@@ -16,7 +16,7 @@ public sealed record OtlpEndpoint
     }
 
     /// <summary>The collector of this machine.</summary>
-    internal static OtlpEndpoint Local { get; } = new("localhost:4317", new Uri("http://localhost:4317"));
+    public static OtlpEndpoint Local { get; } = new("localhost:4317", new Uri("http://localhost:4317"));
 
     /// <summary>Absolute, http or https.</summary>
     public Uri Address { get; }

@@ -1,4 +1,4 @@
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Observability.Otlp;
 
 /// <summary>The OTLP endpoint that also receives the metrics of the page.</summary>
 public sealed record OtlpMetricsOptions

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Headers;
-using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Observability.Otlp;

@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata;
-using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,7 +14,7 @@ namespace FlyMQ.Observability.Otlp;
 /// Sends the spans of the layers below to an OTLP endpoint, with OpenTelemetry's SDK. Nothing of the SDK is loaded before this is made, and with tracing off it is not.
 /// Everything is given to it explicitly: what the OTEL_ variables say is in the options already.
 /// </summary>
-internal sealed class OtlpTracing : IAsyncDisposable
+public sealed class OtlpTracing : IAsyncDisposable
 {
     /// <summary>How long the end of the process waits for what is left.</summary>
     private static readonly TimeSpan FlushBound = TimeSpan.FromSeconds(2);

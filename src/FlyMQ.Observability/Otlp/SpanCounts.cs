@@ -1,7 +1,7 @@
 namespace FlyMQ.Observability.Otlp;
 
 /// <summary>Counts exported and dropped spans since the start. Connections and the exporter's thread write them, scrapes read them.</summary>
-internal sealed class SpanCounts
+public sealed class SpanCounts
 {
     private long _waiting;
     private long _exported;

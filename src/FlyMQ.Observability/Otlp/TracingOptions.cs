@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace FlyMQ.Server.Options;
+namespace FlyMQ.Observability.Otlp;
 
 /// <summary>Which requests become spans, and where those go.</summary>
 public sealed record TracingOptions

@@ -1,4 +1,4 @@
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Observability.Process;
 
@@ -6,7 +6,7 @@ namespace FlyMQ.Observability.Process;
 /// The process's limit of open files: a broker holds some for every partition in use, and one for every connection. The runtime
 /// raises it by itself under the JIT, and not in a native binary.
 /// </summary>
-internal static class FileHandles
+public static class FileHandles
 {
     /// <summary>Below this a broker with some thousand partitions in use meets the limit.</summary>
     private const ulong Comfortable = 16_384;

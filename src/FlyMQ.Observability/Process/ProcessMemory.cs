@@ -1,11 +1,11 @@
-using FlyMQ.Broker.Guarding;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Observability.Process;
 
 /// <summary>The memory of this process, as Linux counts it.</summary>
 /// <param name="emptyPools">Has the broker let go of what it only keeps.</param>
-internal sealed class ProcessMemory(Action emptyPools) : IProcessMemory
+public sealed class ProcessMemory(Action emptyPools) : IProcessMemory
 {
     /// <summary>False where the system does not tell.</summary>
     public static bool CanMeasure => Platform.Process.CanMeasureMemory;

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace FlyMQ.Observability.Process;
 
-internal static class ProductVersion
+public static class ProductVersion
 {
     private const int HashLength = 8;
 

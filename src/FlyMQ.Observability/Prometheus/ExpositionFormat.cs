@@ -4,7 +4,7 @@ using Microsoft.Net.Http.Headers;
 namespace FlyMQ.Observability.Prometheus;
 
 /// <summary>The two forms in which Prometheus and its relatives read metrics.</summary>
-internal enum ExpositionFormat
+public enum ExpositionFormat
 {
     /// <summary>Prometheus' text format 0.0.4.</summary>
     Text,

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Unicode;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Observability.Prometheus;
@@ -16,7 +16,7 @@ namespace FlyMQ.Observability.Prometheus;
 /// In OpenMetrics a counter's family is named without <c>_total</c> and its sample with it. A gauge that is named <c>…_total</c> (the guide has two) keeps its
 /// name and its type: the specification forbids only two families whose samples would clash, and without a counter of the same name none do.
 /// </remarks>
-internal sealed class ExpositionWriter(PipeWriter output, ExpositionFormat format) : IMetricSink
+public sealed class ExpositionWriter(PipeWriter output, ExpositionFormat format) : IMetricSink
 {
     private const int PageBytes = 16 * 1024, FlushBytes = 64 * 1024;
     private static readonly NumberFormatInfo Numbers = NumberFormatInfo.ReadOnly(new() { PositiveInfinitySymbol = "+Inf", NegativeInfinitySymbol = "-Inf" });

@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Network;
-using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -13,7 +12,7 @@ namespace FlyMQ.Observability.Prometheus;
 /// Serves <c>/metrics</c> over HTTP, and nothing else. Binds while the broker starts: a port that is taken is a line in the log, and the broker serves its
 /// clients all the same.
 /// </summary>
-internal sealed class MetricsListener : IAsyncDisposable
+public sealed class MetricsListener : IAsyncDisposable
 {
     /// <summary>More connections than scrapers need. With one more, the oldest one has to go.</summary>
     internal const int EffectiveMaxConnections = 64;

@@ -6,7 +6,7 @@ namespace FlyMQ.Partitions.Follower;
 /// Fits a leader's answers to the link, so that one takes about a second at most. All partitions share the connection,
 /// and one that catches up must not hold back those that are in sync. Pure.
 /// </summary>
-internal sealed class AnswerSize
+public sealed class AnswerSize
 {
     private const int QuickMs = 500;
     private const int SlowMs = 1500;

@@ -13,7 +13,7 @@ namespace FlyMQ.Partitions.Follower;
 /// may have been on its way while the leader changed. The partition's lock guards the fields that are not volatile.
 /// </summary>
 /// <param name="former">The last such role of this partition. Its consumers may still be there.</param>
-internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, FollowerRole? former)
+public sealed class FollowerRole(Partition partition, LeaderEpoch epoch, FollowerRole? former)
 {
     /// <summary>A follower asks for prompt high watermarks for so long after a consumer's fetch.</summary>
     private const int ReaderLeaseMs = 60_000;

@@ -28,10 +28,10 @@ public sealed class ReplicaFetcher(ITailMemory disk, Action<Partition, LeaderEpo
     public bool HasPartitions => _entries.Count > 0;
 
     /// <inheritdoc cref="ReplicaFetchHead.Halvings"/>
-    internal int Halvings { get; set; }
+    public int Halvings { get; set; }
 
     /// <inheritdoc cref="ReplicaFetchHead.IsEarly"/>
-    internal bool IsEarly { get; set; }
+    public bool IsEarly { get; set; }
 
     /// <summary>Fetches a partition from now on, in a leader epoch.</summary>
     public void Follow(Partition partition, LeaderEpoch epoch)

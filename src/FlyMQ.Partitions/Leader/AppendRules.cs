@@ -9,7 +9,7 @@ namespace FlyMQ.Partitions.Leader;
 /// Whether a leader takes a batch, and in which form it stores it (KIP-32, KIP-98, KIP-110, KIP-467). Pure: time, rules and replicas are
 /// inputs. Runs before the partition's lock is taken, because checksums and codecs cost more than everything under it.
 /// </summary>
-internal static class AppendRules
+public static class AppendRules
 {
     public static AppendVerdict Judge(
         in ReadOnlySequence<byte> batch, PartitionRules rules, in AppendOptions options, ReplicaCounts replicas, int segmentBytes, long nowMs, TimeProvider time)

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>The decision of <see cref="AppendRules"/> on a batch. Dispose it: a rewritten batch lies in pooled memory.</summary>
-internal readonly struct AppendVerdict : IDisposable
+public readonly struct AppendVerdict : IDisposable
 {
     private readonly ReadOnlySequence<byte> _sent;
     private readonly PooledBuffer? _rewritten;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>One follower's connection, as the partitions that it fetches see it. Any thread.</summary>
-internal sealed class FetchLink
+public sealed class FetchLink
 {
     private const long Never = long.MinValue;
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Partitions.Leader;
 /// Times how long a follower takes to reach offsets that its peers have, one offset at a time. Pure. Touched under the
 /// partition's lock only.
 /// </summary>
-internal struct FollowerPace
+public struct FollowerPace
 {
     private Offset? _target;
     private long _slowForMs;

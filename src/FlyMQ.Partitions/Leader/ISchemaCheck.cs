@@ -3,7 +3,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>Checks one topic's records against the schema registry, for one request. Used by one thread at a time.</summary>
-internal interface ISchemaCheck
+public interface ISchemaCheck
 {
     /// <summary>Whole records are checked. That takes long, so it never runs on a thread of the sockets.</summary>
     bool OpensRecords { get; }

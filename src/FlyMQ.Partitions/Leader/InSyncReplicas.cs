@@ -11,7 +11,7 @@ namespace FlyMQ.Partitions.Leader;
 /// Invariant: every replica that the controller may elect has flushed all records below the high watermark. So a
 /// follower counts from the moment it is proposed, and until the metadata shows its removal (KIP-497).
 /// </remarks>
-internal sealed class InSyncReplicas
+public sealed class InSyncReplicas
 {
     /// <summary>How long the high watermark waits for a follower that has nearly caught up.</summary>
     private const int JoinMs = 1000;
@@ -383,7 +383,7 @@ internal sealed class InSyncReplicas
     private bool HasCaughtUp(Follower follower, ReadView view) =>
         follower.Flushed >= Offset.Max(view.HighWatermark, EpochStart);
 
-    internal sealed class Follower(int id)
+    public sealed class Follower(int id)
     {
         // Fields, because they change in place.
         public FollowerPace Pace;

@@ -8,7 +8,7 @@ namespace FlyMQ.Partitions.Leader;
 /// One unbroken time as a partition's leader, through one leader epoch or several: the requests that wait, and the
 /// followers. Nothing that was appended in this time is cut before it ends. The partition's lock guards the fields.
 /// </summary>
-internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
+public sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 {
     /// <summary>Clients may write to a former leader until they renew their metadata, by default for five minutes.</summary>
     private const long StaleMetadataMs = 300_000;

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>How far one unbroken time as leader has come. It answers requests that ask after its end, too.</summary>
-internal readonly record struct Leadership(LeaderEpoch First, LeaderEpoch Last, Offset Committed, Offset Flushed)
+public readonly record struct Leadership(LeaderEpoch First, LeaderEpoch Last, Offset Committed, Offset Flushed)
 {
     /// <summary>For a partition that this process has not led.</summary>
     public static Leadership None(Offset committed) => new(new(int.MaxValue), LeaderEpoch.None, committed, committed);

@@ -1,4 +1,5 @@
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Partitions.Leader;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Partitions.Leader;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Records;
 
@@ -34,10 +34,10 @@ public sealed class ReplicaSession(int replica, PartitionSet partitions, Action 
     public long BrokerEpoch => _fetch?.BrokerEpoch ?? -1;
 
     /// <summary>A monotonic clock.</summary>
-    internal Func<long> NowMs { get; init; } = static () => 0;
+    public Func<long> NowMs { get; init; } = static () => 0;
 
     /// <inheritdoc cref="FetchLink.IsDemoted"/>
-    internal bool IsDemoted { get; set; }
+    public bool IsDemoted { get; set; }
 
     /// <summary>Takes the positions of a fetch.</summary>
     /// <returns>False when the answer is complete already.</returns>

@@ -3,7 +3,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Leader;
 
 /// <summary>The time for which a follower has asked from an offset at which its leader can give it no records.</summary>
-internal struct Standstill
+public struct Standstill
 {
     /// <summary>A cut or a new beginning takes far less.</summary>
     private const int LongMs = 10_000;

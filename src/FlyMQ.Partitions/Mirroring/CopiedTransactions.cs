@@ -9,7 +9,7 @@ namespace FlyMQ.Partitions.Mirroring;
 /// <param name="Epoch">Of its marker, or of its last batch while it is open. So is <paramref name="TimestampMs"/>.</param>
 /// <param name="First">Null if no record of it was read.</param>
 /// <param name="Marker">Null while it is open.</param>
-internal readonly record struct CopiedTransaction(
+public readonly record struct CopiedTransaction(
     long ProducerId,
     short Epoch,
     long TimestampMs,
@@ -19,7 +19,7 @@ internal readonly record struct CopiedTransaction(
 );
 
 /// <summary>Reads the last transactions of a mirrored partition from its log. Any thread that may read files.</summary>
-internal static class CopiedTransactions
+public static class CopiedTransactions
 {
     private const int BytesOfRead = 1 << 20;
 

@@ -7,7 +7,7 @@ using FlyMQ.Storage;
 namespace FlyMQ.Partitions.Mirroring;
 
 /// <summary>Why a leader has not taken all of a source's batches.</summary>
-internal enum CopyFault
+public enum CopyFault
 {
     None,
 
@@ -22,7 +22,7 @@ internal enum CopyFault
 }
 
 /// <summary>What the leader of a mirrored partition appends. Any thread.</summary>
-internal static class MirrorAppends
+public static class MirrorAppends
 {
     /// <summary>Each takes memory until its marker comes.</summary>
     public const int MaxOpenTransactions = 65_536;

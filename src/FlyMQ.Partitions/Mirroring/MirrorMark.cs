@@ -5,7 +5,7 @@ namespace FlyMQ.Partitions.Mirroring;
 
 /// <summary>Says that a mirror writes a partition, and nobody else. Once a partition is without one, it stays so.</summary>
 /// <param name="IsPromoting">Nothing is copied any more, and producers wait for the abort markers.</param>
-internal sealed record MirrorMark(string Mirror, bool IsPromoting)
+public sealed record MirrorMark(string Mirror, bool IsPromoting)
 {
     /// <summary>A forced promotion may withdraw the transactions from here on. Null if it would withdraw none.</summary>
     public Offset? UnsavedFrom { get; init; }

@@ -8,7 +8,7 @@ namespace FlyMQ.Partitions.Mirroring;
 /// Gives a source's producers ids that none of this cluster has: those from 2^62 on. Each source shifts them by a salt of
 /// its own, so they stay apart along a chain of mirrors too.
 /// </summary>
-internal readonly record struct MirroredProducers(long Salt)
+public readonly record struct MirroredProducers(long Salt)
 {
     public const long First = 1L << 62;
 

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Mirroring;
 
 /// <summary>Checks the batches that a mirror's source has sent, and compares them with copies. Pure.</summary>
-internal static class SourceBatches
+public static class SourceBatches
 {
     private const int MagicPosition = 16;
     private const int KnownAttributes = 0x7F;

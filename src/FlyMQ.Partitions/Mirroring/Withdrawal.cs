@@ -10,7 +10,7 @@ namespace FlyMQ.Partitions.Mirroring;
 /// </summary>
 /// <param name="First">The first record of the run.</param>
 /// <param name="Last">Its last commit marker. The producer has no abort marker in between.</param>
-internal readonly record struct Withdrawal(long ProducerId, short ProducerEpoch, Offset First, Offset Last)
+public readonly record struct Withdrawal(long ProducerId, short ProducerEpoch, Offset First, Offset Last)
 {
     private const int MarkerBytes = 6,
         ValueBytes = MarkerBytes + (2 * sizeof(long));

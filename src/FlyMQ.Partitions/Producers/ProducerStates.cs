@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;

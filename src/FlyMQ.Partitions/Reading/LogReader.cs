@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;

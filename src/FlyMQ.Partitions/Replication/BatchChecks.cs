@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 
@@ -64,7 +64,7 @@ internal static class BatchChecks
 }
 
 /// <summary>Copies what a log has read into memory that is already there. One instance serves many copies.</summary>
-internal sealed class RecordsCopier : IBufferWriter<byte>
+public sealed class RecordsCopier : IBufferWriter<byte>
 {
     private Memory<byte> _rest;
 

@@ -7,7 +7,7 @@ namespace FlyMQ.Partitions.Replication;
 /// not recognised as old has this log, and has cleaned it as far. So only this may let others remove their tombstones.
 /// </summary>
 /// <param name="Cuts">The partition's count at that time. After a cut, other records may have the same offsets.</param>
-internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
+public sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
 {
     /// <summary>How far the other replicas are told that this one has cleaned.</summary>
     public static Offset CleanUpToOf(Partition partition) =>

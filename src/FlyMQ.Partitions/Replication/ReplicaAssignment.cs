@@ -21,25 +21,25 @@ public sealed record ReplicaAssignment(
     public ImmutableArray<int> Adding { get; init; } = [];
 
     /// <summary>The eligible replicas that have not stopped cleanly, and so may lack committed records.</summary>
-    internal ImmutableArray<int> Unverified { get; init; } = [];
+    public ImmutableArray<int> Unverified { get; init; } = [];
 
     /// <summary>A move under way removes this node's replica.</summary>
-    internal bool IsMovingAway { get; init; }
+    public bool IsMovingAway { get; init; }
 
     /// <summary>This node's replica is new, has lost records or is from an old folder, and has not been in sync since.</summary>
-    internal bool IsIncomplete { get; init; }
+    public bool IsIncomplete { get; init; }
 
     /// <summary>The first replica gets the leadership once it is in sync.</summary>
-    internal bool PrefersFirst { get; init; }
+    public bool PrefersFirst { get; init; }
 
     /// <summary>A log that ends before this epoch may have committed records that an unclean election has given up.</summary>
-    internal LeaderEpoch UncleanEpoch { get; init; } = new(int.MaxValue);
+    public LeaderEpoch UncleanEpoch { get; init; } = new(int.MaxValue);
 
     /// <inheritdoc cref="Storage.Compaction.CleaningLimits.KeepsTransactions"/>
-    internal bool KeepsTransactions { get; init; }
+    public bool KeepsTransactions { get; init; }
 
     /// <summary>The other replicas hear only of the <see cref="ConfirmedLog"/>.</summary>
-    internal bool HasGenerations { get; init; }
+    public bool HasGenerations { get; init; }
 
     /// <summary>The most that <c>min.insync.replicas</c> can ask for.</summary>
     public int ReplicationFactor => Replicas.Length - Adding.Length;
@@ -55,7 +55,7 @@ public sealed record IsrProposal(
 )
 {
     /// <summary>Unverified replicas that have to copy the log anew, and so cannot stay eligible.</summary>
-    internal ImmutableArray<int> Disqualified { get; init; } = [];
+    public ImmutableArray<int> Disqualified { get; init; } = [];
 }
 
 /// <summary>How far a follower is behind, as its leader knows it.</summary>

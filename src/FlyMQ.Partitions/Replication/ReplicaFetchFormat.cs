@@ -15,7 +15,7 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
 {
     public const int Size = 17;
 
-    internal const int MaxHalvings = 6;
+    public const int MaxHalvings = 6;
 
     private const int MaxAnswerBytes = 8 << 20;
     private const int EarlyBit = 0x80;
@@ -29,7 +29,7 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
     /// </summary>
     internal bool IsEarly { get; init; }
 
-    internal static int BytesOf(int halvings) => MaxAnswerBytes >> Math.Min(halvings, MaxHalvings);
+    public static int BytesOf(int halvings) => MaxAnswerBytes >> Math.Min(halvings, MaxHalvings);
 
     public static ReplicaFetchHead Read(ReadOnlySpan<byte> bytes) =>
         new(

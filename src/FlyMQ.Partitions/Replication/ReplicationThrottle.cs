@@ -27,7 +27,7 @@ public sealed class ReplicationThrottle(TimeProvider time)
     }
 
     /// <summary>The bytes that may be copied now.</summary>
-    internal int Available()
+    public int Available()
     {
         lock (_gate)
         {
@@ -46,7 +46,7 @@ public sealed class ReplicationThrottle(TimeProvider time)
         }
     }
 
-    internal void Spend(int bytes)
+    public void Spend(int bytes)
     {
         lock (_gate)
         {

@@ -12,7 +12,7 @@ namespace FlyMQ.Partitions.Tiers;
 /// memory, or begins a download and has to be repeated. Any thread, and never under the partition's lock, but for the
 /// properties.
 /// </summary>
-internal interface IRemoteLog
+public interface IRemoteLog
 {
     TierBounds Bounds { get; }
 
@@ -68,7 +68,7 @@ internal interface IRemoteLog
 /// <param name="NextOffset">Without records, a later offset says that compaction has left none below it.</param>
 /// <param name="Aborted">The aborted transactions that overlap the records.</param>
 /// <param name="Count">The number of records.</param>
-internal readonly record struct RemoteRead(
+public readonly record struct RemoteRead(
     ErrorCode Error,
     bool IsLoading = false,
     IRecordsSource? Records = null,
@@ -79,4 +79,4 @@ internal readonly record struct RemoteRead(
 
 /// <param name="Error">OFFSET_NOT_AVAILABLE while something is missing in memory.</param>
 /// <param name="Loading">Completes, without an error, when another attempt can get further.</param>
-internal readonly record struct RemoteSearch(ErrorCode Error, TimestampedOffset? Found = null, Task? Loading = null);
+public readonly record struct RemoteSearch(ErrorCode Error, TimestampedOffset? Found = null, Task? Loading = null);

@@ -7,7 +7,7 @@ namespace FlyMQ.Partitions.Tiers;
 /// <param name="Start">Records below it are deleted. It may lie beyond the end.</param>
 /// <param name="End">The tiered end.</param>
 /// <param name="EndEpoch">The leader epoch of the record before it.</param>
-internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch)
+public sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch)
 {
     /// <summary>An adoption has given up the logs whose last record has an earlier epoch. 0 if none has.</summary>
     public LeaderEpoch ResetEpoch { get; init; }
@@ -57,7 +57,7 @@ internal sealed record TierBounds(Offset Start, Offset End, LeaderEpoch EndEpoch
 
 /// <summary>A tiered partition's part of a <see cref="ReadView"/>.</summary>
 /// <param name="Loads">Rises when a download has ended, so that waiting readers look again.</param>
-internal sealed record TierView(IRemoteLog Remote, TierBounds Bounds, Offset LocalStart, int Loads)
+public sealed record TierView(IRemoteLog Remote, TierBounds Bounds, Offset LocalStart, int Loads)
 {
     /// <summary>Clients get earlier records from the bucket.</summary>
     public Offset ServedFrom => Offset.Max(LocalStart, Bounds.CleanedBelow);

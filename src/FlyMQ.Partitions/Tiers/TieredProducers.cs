@@ -10,7 +10,7 @@ namespace FlyMQ.Partitions.Tiers;
 /// Carries the producers of one manifest on to the next, through the batches of an upload. It leaves transactions out:
 /// all that begin below the tiered end are decided, and the ranges' indexes list the aborted ones.
 /// </summary>
-internal sealed class TieredProducers(ProducerOptions options, IReadOnlyList<ProducerSnapshotEntry> known, long nowMs)
+public sealed class TieredProducers(ProducerOptions options, IReadOnlyList<ProducerSnapshotEntry> known, long nowMs)
 {
     private const short TransactionalBit = 0x10;
 

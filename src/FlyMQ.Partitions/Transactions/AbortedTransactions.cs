@@ -9,7 +9,7 @@ namespace FlyMQ.Partitions.Transactions;
 /// The aborted transactions of a log, in the order of their markers: the older ones in files, the newest in memory. An
 /// instance never changes, so a reader needs no lock. A longer list shares the array of the one before it.
 /// </summary>
-internal sealed class AbortedTransactions(
+public sealed class AbortedTransactions(
     ImmutableArray<AbortIndex> indexes,
     AbortedTransaction[] array,
     int first,

@@ -3,7 +3,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Partitions.Transactions;
 
 /// <summary>So many of the offsets from one to before another belong to a set.</summary>
-internal readonly record struct OffsetSpan(Offset From, Offset To, long Count)
+public readonly record struct OffsetSpan(Offset From, Offset To, long Count)
 {
     public static OffsetSpan Of(Offset from, Offset to) => new(from, to, to - from);
 
@@ -15,7 +15,7 @@ internal readonly record struct OffsetSpan(Offset From, Offset To, long Count)
 /// taken to be spread evenly.
 /// </summary>
 /// <param name="capacity">The most spans that it keeps.</param>
-internal sealed class OffsetSpans(int capacity)
+public sealed class OffsetSpans(int capacity)
 {
     private readonly List<OffsetSpan> _spans = [];
 

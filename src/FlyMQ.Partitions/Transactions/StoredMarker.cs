@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Records;
 using FlyMQ.Storage;
@@ -8,7 +8,7 @@ using FlyMQ.Storage.Logs;
 namespace FlyMQ.Partitions.Transactions;
 
 /// <summary>What the record of a transaction marker says.</summary>
-internal readonly record struct StoredMarker(bool Aborts, int CoordinatorEpoch)
+public readonly record struct StoredMarker(bool Aborts, int CoordinatorEpoch)
 {
     /// <summary>A marker of which the log has only the header. It has none of the transaction's records then.</summary>
     private static readonly StoredMarker Gone = new(Aborts: false, CoordinatorEpoch: -1);

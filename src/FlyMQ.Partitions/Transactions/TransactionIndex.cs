@@ -12,7 +12,7 @@ namespace FlyMQ.Partitions.Transactions;
 /// committed records gets. It follows from the log alone, and is saved in the producers' snapshots. Touched under the
 /// partition's lock only.
 /// </summary>
-internal sealed class TransactionIndex
+public sealed class TransactionIndex
 {
     public const int SkippedSpans = 64;
 
@@ -244,7 +244,7 @@ internal sealed class TransactionIndex
 
     /// <summary>A transaction that has records in the log, and no marker.</summary>
     /// <param name="sinceMs">When this node saw its first batch, or a later time after a restart.</param>
-    internal sealed class Open(long producerId, Offset firstOffset, long sinceMs)
+    public sealed class Open(long producerId, Offset firstOffset, long sinceMs)
     {
         public long ProducerId => producerId;
 

@@ -1,6 +1,4 @@
-using FlyMQ.Records.Compression;
-
-namespace FlyMQ.Records;
+namespace FlyMQ.Records.Compression;
 
 /// <summary>
 /// The five codecs of a batch's attributes. Decompression is bounded: bytes come from strangers, and 1 KiB of them may stand for a

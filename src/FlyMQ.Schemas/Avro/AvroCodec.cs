@@ -4,7 +4,7 @@ using FlyMQ.Schemas.Values;
 namespace FlyMQ.Schemas.Avro;
 
 /// <summary>Avro's binary encoding. Confluent's serializers write a whole value of the type <c>bytes</c> without its length, also a decimal.</summary>
-internal sealed class AvroCodec(AvroType root) : ValueCodec
+public sealed class AvroCodec(AvroType root) : ValueCodec
 {
     private readonly bool _isBare = root.Kind == AvroKind.Bytes;
 

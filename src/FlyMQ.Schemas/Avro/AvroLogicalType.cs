@@ -7,7 +7,7 @@ using FlyMQ.Schemas.Values;
 namespace FlyMQ.Schemas.Avro;
 
 /// <summary>A logical type whose values people cannot read in their plain form, or can get wrong in it.</summary>
-internal abstract record AvroLogicalType
+public abstract record AvroLogicalType
 {
     /// <summary>Null for any other, and for one that is not valid. The specification has those ignored.</summary>
     public static AvroLogicalType? Of(AvroKind kind, IReadOnlyList<KeyValuePair<string, JsonNode?>> properties)
@@ -32,7 +32,7 @@ internal abstract record AvroLogicalType
 }
 
 /// <summary>Deserializers fail at any other string.</summary>
-internal sealed record AvroUuid : AvroLogicalType
+public sealed record AvroUuid : AvroLogicalType
 {
     public static bool Accepts(string text) => text.Length == 36 && Guid.TryParseExact(text, "D", out _);
 
@@ -40,7 +40,7 @@ internal sealed record AvroUuid : AvroLogicalType
 }
 
 /// <summary>A date or a timestamp, which counts units since 1970.</summary>
-internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
+public sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
 {
     public const long NanosOfDay = 86_400L * Instants.NanosOfSecond;
 
@@ -134,7 +134,7 @@ internal sealed record AvroTime(string Name, long NanosOfUnit) : AvroLogicalType
 }
 
 /// <summary>A whole number in two's complement, the highest byte first, of which the last digits are a fraction.</summary>
-internal sealed record AvroDecimal(int Precision, int Scale) : AvroLogicalType
+public sealed record AvroDecimal(int Precision, int Scale) : AvroLogicalType
 {
     /// <summary>Converting a number takes the square of its length. PostgreSQL's columns have as many at most.</summary>
     public const int MaxDigits = 1000;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Avro;
 
 /// <summary>A schema of Apache Avro 1.12.</summary>
-internal sealed class AvroSchema : ParsedSchema
+public sealed class AvroSchema : ParsedSchema
 {
     private readonly IReadOnlyDictionary<string, AvroType> _names;
 

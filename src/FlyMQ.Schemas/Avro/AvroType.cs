@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace FlyMQ.Schemas.Avro;
 
-internal enum AvroKind
+public enum AvroKind
 {
     Null,
     Boolean,
@@ -21,7 +21,7 @@ internal enum AvroKind
 }
 
 /// <summary>One type of an Avro schema. Records may hold themselves, so types form a graph.</summary>
-internal sealed class AvroType(AvroKind kind)
+public sealed class AvroType(AvroKind kind)
 {
     public AvroKind Kind => kind;
 
@@ -86,7 +86,7 @@ internal sealed class AvroType(AvroKind kind)
 }
 
 /// <param name="Space">Empty for a name without a namespace.</param>
-internal sealed record AvroName(string Space, string Simple)
+public sealed record AvroName(string Space, string Simple)
 {
     public string Full { get; } = SchemaLimits.RequireName(Space.Length == 0 ? Simple : $"{Space}.{Simple}");
 
@@ -95,7 +95,7 @@ internal sealed record AvroName(string Space, string Simple)
         written.LastIndexOf('.') is var dot and >= 0 ? new(written[..dot], written[(dot + 1)..]) : new(space, written);
 }
 
-internal sealed class AvroField
+public sealed class AvroField
 {
     public required string Name { get; init; }
 

@@ -5,7 +5,7 @@ using FlyMQ.Schemas.Values;
 namespace FlyMQ.Schemas.Json;
 
 /// <summary>A value of JSON Schema is JSON already. So one that does not fit its schema can still be decoded.</summary>
-internal sealed class JsonCodec : ValueCodec
+public sealed class JsonCodec : ValueCodec
 {
     /// <summary>The states of all patterns together. Each takes some 50 bytes.</summary>
     private const int MaxPatternStates = 200_000;

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace FlyMQ.Schemas.Json;
 
 /// <summary>A JSON Schema of the drafts 4 to 2020-12. Without <c>$schema</c> it is of draft 7.</summary>
-internal sealed class JsonSchema : ParsedSchema
+public sealed class JsonSchema : ParsedSchema
 {
     private readonly JsonNode _document;
 

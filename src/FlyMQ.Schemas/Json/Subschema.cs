@@ -3,7 +3,7 @@ using System.Globalization;
 namespace FlyMQ.Schemas.Json;
 
 /// <summary>A schema for one value. It accepts what its own keywords and all its parts accept. References make these a graph.</summary>
-internal sealed class Subschema
+public sealed class Subschema
 {
     public static readonly Subschema Anything = new();
     public static readonly Subschema Nothing = new() { Own = new Keywords { Types = JsonTypes.None } };
@@ -27,7 +27,7 @@ internal sealed class Subschema
 }
 
 [Flags]
-internal enum JsonTypes
+public enum JsonTypes
 {
     None = 0,
     Null = 1,
@@ -44,7 +44,7 @@ internal enum JsonTypes
 }
 
 /// <summary>The keywords of one schema that restrict a value, in one form for all drafts. Null stands for one that is missing.</summary>
-internal sealed class Keywords
+public sealed class Keywords
 {
     public static readonly Keywords None = new();
 
@@ -105,7 +105,7 @@ internal sealed class Keywords
 
 /// <param name="Of">The type of the values that it restricts.</param>
 /// <param name="Measure">What is bounded: <c>Length</c>, <c>Items</c>, <c>Contains</c>, <c>Properties</c>, or <c>imum</c> for a number itself.</param>
-internal sealed record Bound(JsonTypes Of, string Measure, bool IsUpper, JsonNumber Limit, bool IsExclusive)
+public sealed record Bound(JsonTypes Of, string Measure, bool IsUpper, JsonNumber Limit, bool IsExclusive)
 {
     public const string OfNumber = "imum",
         OfContains = "Contains";
@@ -125,7 +125,7 @@ internal sealed record Bound(JsonTypes Of, string Measure, bool IsUpper, JsonNum
 }
 
 /// <param name="Exact">Null for a number that a decimal cannot hold.</param>
-internal readonly record struct JsonNumber(double Rough, decimal? Exact)
+public readonly record struct JsonNumber(double Rough, decimal? Exact)
 {
     public bool IsInteger => Exact is { } exact ? decimal.IsInteger(exact) : Math.Abs(Rough) >= 1;
 

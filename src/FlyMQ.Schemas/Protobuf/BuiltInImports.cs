@@ -6,7 +6,7 @@ namespace FlyMQ.Schemas.Protobuf;
 /// The files that a schema may import without a reference, because serializers send none. Google's are embedded from its
 /// packages. Of those that no package has, the names, numbers and types are declared here.
 /// </summary>
-internal static class BuiltInImports
+public static class BuiltInImports
 {
     private const string DescriptorPath = "google/protobuf/descriptor.proto",
         MetaPath = "confluent/meta.proto";

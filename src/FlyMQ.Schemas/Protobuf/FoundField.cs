@@ -6,7 +6,7 @@ namespace FlyMQ.Schemas.Protobuf;
 /// <param name="Index">The place in <see cref="MessageShape.Fields"/>, or <see cref="Unknown"/>.</param>
 /// <param name="Start">Where its value begins. For an unknown field, where its tag does.</param>
 /// <param name="IsPacked">Its bytes are any number of values.</param>
-internal readonly record struct FoundField(int Index, int Start, int Length, bool IsPacked) : IComparable<FoundField>
+public readonly record struct FoundField(int Index, int Start, int Length, bool IsPacked) : IComparable<FoundField>
 {
     public const int Unknown = int.MaxValue;
 

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>A message as a codec needs it, with all that syntax and features decide. It does not change once it is made.</summary>
-internal sealed class MessageShape
+public sealed class MessageShape
 {
     private const string Struct = "google.protobuf.Struct",
         ListValue = "google.protobuf.ListValue";
@@ -95,7 +95,7 @@ internal sealed class MessageShape
     }
 }
 
-internal sealed class FieldShape
+public sealed class FieldShape
 {
     public FieldShape(ProtoField field, ProtoFile file)
     {

@@ -4,7 +4,7 @@ using FlyMQ.Schemas.Values;
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>Protobuf's binary encoding, after the <see cref="MessageIndexes"/>.</summary>
-internal sealed class ProtoCodec : ValueCodec
+public sealed class ProtoCodec : ValueCodec
 {
     private readonly ProtoFile _file;
     private readonly Dictionary<ProtoMessage, MessageShape> _shapes;

@@ -3,7 +3,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>What a file and a message can both hold. A parser fills it, and <see cref="ProtoLinker"/> completes it.</summary>
-internal abstract class ProtoContainer
+public abstract class ProtoContainer
 {
     /// <summary>In their order, with the entries of maps and the groups. A record names its message by its place here.</summary>
     public List<ProtoMessage> Messages { get; } = [];
@@ -22,7 +22,7 @@ internal abstract class ProtoContainer
     public ProtoSymbol Symbol { get; set; } = null!;
 }
 
-internal sealed class ProtoFile : ProtoContainer
+public sealed class ProtoFile : ProtoContainer
 {
     public const string Proto2 = "proto2",
         Proto3 = "proto3",
@@ -49,17 +49,17 @@ internal sealed class ProtoFile : ProtoContainer
 }
 
 /// <param name="Modifier"><c>public</c>, <c>weak</c>, <c>option</c>, or null.</param>
-internal sealed record ProtoImport(string Path, string? Modifier);
+public sealed record ProtoImport(string Path, string? Modifier);
 
 /// <summary>As a descriptor numbers them.</summary>
-internal enum ProtoVisibility
+public enum ProtoVisibility
 {
     Unset,
     Local,
     Export,
 }
 
-internal sealed class ProtoMessage : ProtoContainer
+public sealed class ProtoMessage : ProtoContainer
 {
     public string Name { get; set; } = "";
 
@@ -91,7 +91,7 @@ internal sealed class ProtoMessage : ProtoContainer
 }
 
 /// <summary>As a descriptor numbers them. In lower case, the names of the scalar ones are their keywords.</summary>
-internal enum ProtoKind
+public enum ProtoKind
 {
     /// <summary>A message or an enum, until the linker has found out.</summary>
     Named,
@@ -116,14 +116,14 @@ internal enum ProtoKind
 }
 
 /// <summary>As a descriptor numbers them.</summary>
-internal enum ProtoLabel
+public enum ProtoLabel
 {
     Optional = 1,
     Required = 2,
     Repeated = 3,
 }
 
-internal sealed class ProtoField
+public sealed class ProtoField
 {
     public const int MaxNumber = (1 << 29) - 1;
 
@@ -171,14 +171,14 @@ internal sealed class ProtoField
     public bool IsRequired => Label == ProtoLabel.Required || Options.Has("features.field_presence", "LEGACY_REQUIRED");
 }
 
-internal sealed class ProtoOneof
+public sealed class ProtoOneof
 {
     public string Name { get; set; } = "";
 
     public ProtoOptions Options { get; } = new();
 }
 
-internal sealed class ProtoEnum
+public sealed class ProtoEnum
 {
     public string Name { get; set; } = "";
 
@@ -196,7 +196,7 @@ internal sealed class ProtoEnum
     public ProtoOptions Options { get; } = new();
 }
 
-internal sealed class ProtoEnumValue
+public sealed class ProtoEnumValue
 {
     public string Name { get; set; } = "";
 
@@ -206,16 +206,16 @@ internal sealed class ProtoEnumValue
 }
 
 /// <summary>Both ends belong to it.</summary>
-internal readonly record struct ProtoRange(int From, int To);
+public readonly record struct ProtoRange(int From, int To);
 
-internal sealed class ProtoReserved
+public sealed class ProtoReserved
 {
     public List<ProtoRange> Ranges { get; } = [];
 
     public List<string> Names { get; } = [];
 }
 
-internal sealed class ProtoService
+public sealed class ProtoService
 {
     public string Name { get; set; } = "";
 
@@ -224,7 +224,7 @@ internal sealed class ProtoService
     public ProtoOptions Options { get; } = new();
 }
 
-internal sealed class ProtoMethod
+public sealed class ProtoMethod
 {
     public string Name { get; set; } = "";
 
@@ -235,7 +235,7 @@ internal sealed class ProtoMethod
     public ProtoOptions Options { get; } = new();
 }
 
-internal sealed class ProtoArgument
+public sealed class ProtoArgument
 {
     public string TypeName { get; set; } = "";
 

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>The options of one declaration. A text fills <see cref="Written"/>, a descriptor <see cref="Encoded"/>, and <see cref="OptionCodec"/> makes them agree.</summary>
-internal sealed class ProtoOptions
+public sealed class ProtoOptions
 {
     public IReadOnlyList<ProtoOption> Written { get; set; } = [];
 
@@ -37,12 +37,12 @@ internal sealed class ProtoOptions
 }
 
 /// <param name="Path">The parts of a name such as <c>(rules).string.min_len</c>.</param>
-internal sealed record ProtoOption(IReadOnlyList<OptionName> Path, OptionValue Value);
+public sealed record ProtoOption(IReadOnlyList<OptionName> Path, OptionValue Value);
 
-internal readonly record struct OptionName(string Name, bool IsExtension);
+public readonly record struct OptionName(string Name, bool IsExtension);
 
 /// <summary>A value in Protobuf's text format.</summary>
-internal abstract record OptionValue
+public abstract record OptionValue
 {
     /// <summary>A number with its sign, or an identifier.</summary>
     public sealed record Word(string Text) : OptionValue;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>A name in the one tree that a schema and its imports share.</summary>
-internal sealed class ProtoSymbol
+public sealed class ProtoSymbol
 {
     private Dictionary<string, ProtoSymbol>? _children;
 
@@ -84,7 +84,7 @@ internal sealed class ProtoSymbol
 }
 
 /// <summary>All that some files declare.</summary>
-internal sealed class ProtoNames
+public sealed class ProtoNames
 {
     public ProtoSymbol Root { get; } = ProtoSymbol.NewRoot();
 

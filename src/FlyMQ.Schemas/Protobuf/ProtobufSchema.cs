@@ -3,7 +3,7 @@ using System.Buffers.Text;
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>One file of Protocol Buffers. Its source is a text, or a <c>FileDescriptorProto</c> in base64.</summary>
-internal sealed class ProtobufSchema : ParsedSchema
+public sealed class ProtobufSchema : ParsedSchema
 {
     /// <param name="sources">The schema comes last, after all that it refers to.</param>
     public ProtobufSchema(IReadOnlyList<SchemaSource> sources, Budget budget)

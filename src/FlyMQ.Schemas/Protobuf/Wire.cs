@@ -4,7 +4,7 @@ using System.Text;
 
 namespace FlyMQ.Schemas.Protobuf;
 
-internal enum WireType
+public enum WireType
 {
     Varint = 0,
     Fixed64 = 1,

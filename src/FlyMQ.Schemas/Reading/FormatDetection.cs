@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace FlyMQ.Schemas.Reading;
 
 /// <summary>Tells the format of a text that somebody has written without naming it.</summary>
-internal static class FormatDetection
+public static class FormatDetection
 {
     /// <returns>Null if Avro and JSON Schema can both have this text, such as <c>{"type": "string"}</c>.</returns>
     /// <exception cref="SchemaException">It begins like JSON and is none, or is a registry's answer.</exception>

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Reading;
 
 /// <summary>Finds the fewest lines that make one text another, by Myers' algorithm. A comma at the end of a line does not count.</summary>
-internal static class LineDiff
+public static class LineDiff
 {
     public const char Kept = ' ',
         Removed = '-',

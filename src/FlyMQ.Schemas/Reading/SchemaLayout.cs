@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace FlyMQ.Schemas.Reading;
 
 /// <summary>Lays a schema out in lines for people. The lines are the same schema, so they can be registered again.</summary>
-internal sealed class SchemaLayout
+public sealed class SchemaLayout
 {
     /// <summary>An object or list that is no longer stays on one line, as a field of Avro mostly does.</summary>
     private const int Width = 90;

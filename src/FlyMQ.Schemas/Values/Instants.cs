@@ -3,7 +3,7 @@ using System.Globalization;
 namespace FlyMQ.Schemas.Values;
 
 /// <summary>Times as RFC 3339 writes them, to the nanosecond.</summary>
-internal static class Instants
+public static class Instants
 {
     public const int NanosOfSecond = 1_000_000_000;
 

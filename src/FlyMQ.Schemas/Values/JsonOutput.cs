@@ -9,7 +9,7 @@ namespace FlyMQ.Schemas.Values;
 /// Writes one value as JSON without spaces. It escapes only what JSON demands, so that a search finds any text as it
 /// was written. It sets the commas itself.
 /// </summary>
-internal sealed class JsonOutput(ValueWork work)
+public sealed class JsonOutput(ValueWork work)
 {
     private static readonly SearchValues<byte> Escaped = SearchValues.Create([
         .. Enumerable.Range(0, ' ').Select(code => (byte)code),

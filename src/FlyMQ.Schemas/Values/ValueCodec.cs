@@ -9,7 +9,7 @@ namespace FlyMQ.Schemas.Values;
 /// Decodes, checks and encodes the keys or values of one schema. Safe to call from any thread, each with a
 /// <see cref="ValueWork"/> of its own. A value that does not fit gives a <see cref="ValueException"/>.
 /// </summary>
-internal abstract class ValueCodec
+public abstract class ValueCodec
 {
     /// <summary>The schema's values are strings.</summary>
     public virtual bool IsOfStrings => false;
@@ -41,4 +41,4 @@ internal abstract class ValueCodec
 }
 
 /// <param name="Size">The most states that one character of a text takes.</param>
-internal sealed record ValuePattern(int Size, Func<string, bool> IsFoundIn);
+public sealed record ValuePattern(int Size, Func<string, bool> IsFoundIn);

@@ -1,7 +1,7 @@
 namespace FlyMQ.Schemas.Values;
 
 /// <summary>Takes bytes and varints from the front of an encoded value.</summary>
-internal ref struct ValueReader(ReadOnlySpan<byte> bytes, ValueWork work)
+public ref struct ValueReader(ReadOnlySpan<byte> bytes, ValueWork work)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 

@@ -8,7 +8,7 @@ namespace FlyMQ.Schemas.Values;
 /// The place within the value that is being decoded, checked or encoded, and the steps that are left for it. It counts
 /// no time, so every node gives the same answer. One thread uses it for one value after the other.
 /// </summary>
-internal sealed class ValueWork
+public sealed class ValueWork
 {
     /// <summary>The most that a value may become, as JSON or encoded.</summary>
     public const int MaxBytes = 8 << 20;

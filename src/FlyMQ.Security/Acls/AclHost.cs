@@ -17,7 +17,7 @@ public readonly record struct AclHost
     private AclHost(IPAddress? address, IPNetwork? network) => (_address, _network) = (address, network);
 
     /// <summary>Stands for a client that may be at any address. Only rules for all allow it something, and every rule that denies applies. Compared by reference.</summary>
-    internal static IPAddress Unknown { get; } = new(0L);
+    public static IPAddress Unknown { get; } = new(0L);
 
     /// <summary>The key that hosts are sorted by. Every client that matches has this <see cref="KeyOf"/>. A few others have it too, because it leaves out the version of IP and the zone.</summary>
     internal (int FreeBits, UInt128 Prefix) Key =>

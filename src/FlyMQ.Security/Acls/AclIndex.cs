@@ -11,7 +11,7 @@ namespace FlyMQ.Security.Acls;
 public sealed class AclIndex
 {
     /// <summary>A subject of the schema registry that belongs to no topic has the rights of a topic with this in front of its name.</summary>
-    internal const string SubjectPrefix = "subject:";
+    public const string SubjectPrefix = "subject:";
 
     private static readonly Principal Everybody = Principal.User(AclRule.Wildcard);
     private static readonly int Types = (int)Enum.GetValues<AclResourceType>().Max() + 1;

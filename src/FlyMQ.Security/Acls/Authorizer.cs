@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
-using FlyMQ.Files;
+using FlyMQ.Base.Threads;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 
@@ -58,7 +58,7 @@ public sealed class Authorizer(AuthorizerOptions options, Func<ClusterImage> ima
         return options.AllowEveryoneIfNoAcl && !index.HasRuleFor(type, name) ? OperationSet.Every : index.Allowed(principal, host, type, name);
     }
 
-    internal bool IsSuperUser(Principal principal) => _superUsers.Contains(principal);
+    public bool IsSuperUser(Principal principal) => _superUsers.Contains(principal);
 
     /// <summary>Whether a client may do something to any resource of a type, even if none exists yet. Not for the message path: it reads all rules of the client.</summary>
     public bool AllowsAny(Principal principal, IPAddress host, AclOperation operation, AclResourceType type) => AllowsAny(principal, host, operation, type, mayBeSuperUser: true);

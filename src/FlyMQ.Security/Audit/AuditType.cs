@@ -25,20 +25,20 @@ public sealed class AuditType
     public static readonly AuditType GroupReset = new("group.reset");
 
     /// <summary>The admin API has given dead records of a share group another try.</summary>
-    internal static readonly AuditType GroupRedrive = new("group.redrive");
-    internal static readonly AuditType GroupDiscard = new("group.discard");
+    public static readonly AuditType GroupRedrive = new("group.redrive");
+    public static readonly AuditType GroupDiscard = new("group.discard");
 
     /// <summary>The admin API has taken over another cluster's catalog in the bucket.</summary>
-    internal static readonly AuditType TieringAdopt = new("tiering.adopt");
+    public static readonly AuditType TieringAdopt = new("tiering.adopt");
 
     /// <summary>Changes of the schema registry: a new version, deleted versions, and a level or mode.</summary>
     public static readonly AuditType SchemaRegister = new("schema.register"), SchemaDelete = new("schema.delete"), SchemaConfig = new("schema.config");
 
     /// <summary>A mirror is created, changed or deleted, or topics of it are promoted.</summary>
-    internal static readonly AuditType MirrorChange = new("mirror.change");
+    public static readonly AuditType MirrorChange = new("mirror.change");
 
     /// <summary>A request for a change has found everything as it asks.</summary>
-    internal static readonly AuditType RequestUnchanged = new("request.unchanged");
+    public static readonly AuditType RequestUnchanged = new("request.unchanged");
 
     /// <summary>Written by the trail about itself: its end was torn or its file was taken away, events could not be written, or the broker did not stop cleanly.</summary>
     public static readonly AuditType TrailRepair = new("audit.repair");

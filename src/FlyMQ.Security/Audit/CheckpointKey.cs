@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Security.Audit;
 

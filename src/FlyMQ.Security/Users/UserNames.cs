@@ -12,5 +12,5 @@ public static class UserNames
     public const string TooLong = "Authentication failed: a user's name has at most 256 characters";
 
     /// <summary>Whether the broker itself gives this name. An issuer or an authority that gives it means somebody else.</summary>
-    internal static bool IsBuiltIn(string name) => name == Admin || name == Principal.Anonymous.Name;
+    public static bool IsBuiltIn(string name) => name == Admin || name == Principal.Anonymous.Name;
 }

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Commands;
 

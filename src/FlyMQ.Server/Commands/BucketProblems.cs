@@ -1,7 +1,7 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Buckets;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Metadata.Raft.Log;
+using FlyMQ.Quorum.Raft.Log;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Commands;

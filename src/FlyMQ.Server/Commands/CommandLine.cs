@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using FlyMQ.Base.Text;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Observability.Process;
-using FlyMQ.Server.Options;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Commands;
 
@@ -97,7 +97,7 @@ internal static class CommandLine
             command.TreatUnmatchedTokensAsErrors = false;
         }
 
-        var parsed = root.Parse(Files.WrittenArguments.WithEmptyValues(args), new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null });
+        var parsed = root.Parse(WrittenArguments.WithEmptyValues(args), new ParserConfiguration { EnablePosixBundling = false, ResponseFileTokenReplacer = null });
         // The broker has its own way to end: signals must not be cut short after the library's two seconds.
         var invocation = new InvocationConfiguration
         {

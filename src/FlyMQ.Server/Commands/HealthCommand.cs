@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Commands;
 

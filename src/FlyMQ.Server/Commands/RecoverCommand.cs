@@ -1,9 +1,8 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Raft;
 
 namespace FlyMQ.Server.Commands;
 

@@ -1,10 +1,9 @@
 using System.CommandLine;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Security.Audit.Reading;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Restoring;
 

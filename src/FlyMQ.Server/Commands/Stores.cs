@@ -1,6 +1,6 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Buckets;
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Azure;
 using FlyMQ.Tiering.S3;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Logging;

@@ -1,8 +1,8 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Process;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,10 +1,10 @@
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Process;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Options;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Running;

@@ -1,9 +1,9 @@
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Security;
 using FlyMQ.Security.Sasl;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Broker;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Server.Running;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Recovery;

@@ -1,4 +1,4 @@
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Compaction;
@@ -6,7 +6,7 @@ namespace FlyMQ.Storage.Compaction;
 /// <summary>Decides what stays of each batch of a log, in the order of their offsets. It has no file and no clock.</summary>
 /// <param name="keys">The last offsets of the keys below <see cref="CleaningRules.UpTo"/>.</param>
 /// <param name="epochBefore">That of the batch before the first; null at the log's start.</param>
-internal sealed class BatchCleaner(
+public sealed class BatchCleaner(
     CleaningRules rules,
     KeyMap keys,
     TransactionOutcomes transactions,

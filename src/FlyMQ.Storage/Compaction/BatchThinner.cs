@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Storage.Compaction;
 
@@ -7,7 +8,7 @@ namespace FlyMQ.Storage.Compaction;
 /// Writes a batch again with fewer records. Its first and last offset stay, and so do its sequence numbers. A result is
 /// valid until the next call.
 /// </summary>
-internal sealed class BatchThinner : IDisposable
+public sealed class BatchThinner : IDisposable
 {
     private const short TransactionalAttribute = 0x10;
     private const short DeleteHorizonAttribute = 0x40;

@@ -16,5 +16,5 @@ public sealed record CleanerOptions
     public int MaxTransactions { get; init; } = 100_000;
 
     /// <summary>The most bytes that a batch may have when it is decompressed.</summary>
-    internal int MaxOpenedBytes => (int)Math.Clamp(KeyMapBytes, 16 << 20, 1 << 30);
+    public int MaxOpenedBytes => (int)Math.Clamp(KeyMapBytes, 16 << 20, 1 << 30);
 }

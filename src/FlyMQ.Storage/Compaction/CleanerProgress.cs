@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="GapsBelow">Offsets below it may have no batch.</param>
 /// <param name="MarkersRemovedBelow">The offset after the last marker that was removed.</param>
 /// <param name="Removals">When a pass could remove the next tombstone or marker.</param>
-internal sealed record CleanerProgress(
+public sealed record CleanerProgress(
     long Swaps,
     Offset CleanUpTo,
     Offset GapsBelow,

@@ -3,7 +3,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Storage.Compaction;
 
 /// <summary>The cleaner's part of one log. Any thread may read it; each member says who writes.</summary>
-internal sealed class CleanerState
+public sealed class CleanerState
 {
     private volatile CleanerProgress _progress = CleanerProgress.None;
     private volatile CleaningFigures _figures = new();

@@ -20,11 +20,11 @@ public readonly record struct CleaningLimits(Offset LastStableOffset, Offset Hig
     public bool KeepsTransactions { get; init; }
 
     /// <summary>Transactions that are aborted in spite of their commit markers; null without any.</summary>
-    internal IReadOnlyList<AbortedTransaction>? Withdrawn { get; init; }
+    public IReadOnlyList<AbortedTransaction>? Withdrawn { get; init; }
 
     /// <summary>Transactions of producers from this id on count as open, because the log may lack a marker that withdraws them.</summary>
-    internal long? UndecidedFromProducer { get; init; }
+    public long? UndecidedFromProducer { get; init; }
 
     /// <summary>The log gets no pass. Its last segment is still closed for <c>max.compaction.lag.ms</c>.</summary>
-    internal bool IsCleanedInBucket { get; init; }
+    public bool IsCleanedInBucket { get; init; }
 }

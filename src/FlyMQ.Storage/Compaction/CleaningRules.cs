@@ -12,7 +12,7 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="DeleteRetentionMs"><c>delete.retention.ms</c>.</param>
 /// <param name="MaxOpenedBytes">The most bytes that a batch may have when it is decompressed.</param>
 /// <param name="KeepsTransactions">See <see cref="CleaningLimits.KeepsTransactions"/>.</param>
-internal sealed record CleaningRules(
+public sealed record CleaningRules(
     Offset UpTo,
     Offset ReadableUpTo,
     Offset CleanOnAll,

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Compaction;
@@ -13,7 +13,7 @@ namespace FlyMQ.Storage.Compaction;
 /// Nearly every use of the table misses the processor's caches. So a put waits in a short queue while its slot is
 /// loaded, and a bit for each offset tells without the table whether a record that was put has a successor.
 /// </remarks>
-internal sealed unsafe class KeyMap : IDisposable
+public sealed unsafe class KeyMap : IDisposable
 {
     private const double MaxLoad = 0.8;
     private const int QueueLength = 16;

@@ -6,7 +6,7 @@ namespace FlyMQ.Storage.Compaction;
 /// The batches from which a new replica learns the producers that the partition remembers. Without them it would refuse
 /// their next batches, or store a retry twice.
 /// </summary>
-internal sealed class KnownProducers
+public sealed class KnownProducers
 {
     private readonly long[] _lastOffsets;
     private readonly SortedDictionary<long, ProducerSnapshotEntry> _newest = [];

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;

@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 namespace FlyMQ.Storage.Compaction;
 
 /// <summary>SipHash-2-4 with 128 bits of output. Whoever does not know the secret cannot find inputs that collide.</summary>
-internal readonly struct SipHash(ulong secretLow, ulong secretHigh)
+public readonly struct SipHash(ulong secretLow, ulong secretHigh)
 {
     public (ulong Low, ulong High) Of(ReadOnlySpan<byte> bytes)
     {

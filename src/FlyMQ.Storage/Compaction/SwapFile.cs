@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;

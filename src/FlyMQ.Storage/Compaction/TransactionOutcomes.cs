@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="batches">The batches from an offset up to the high watermark, each with its marker's type if it is one.</param>
 /// <param name="maxTransactions">Once it remembers so many, transactions that begin later count as undecided.</param>
 /// <param name="hasLostMarker">Whether a batch without a marker among those counts as committed all the same.</param>
-internal sealed class TransactionOutcomes(
+public sealed class TransactionOutcomes(
     Func<Offset, IEnumerable<(RecordBatchHeader Header, ControlRecordType? Marker)>> batches,
     int maxTransactions,
     Func<RecordBatchHeader, bool> hasLostMarker

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Storage.Journal;
 
@@ -10,7 +10,7 @@ namespace FlyMQ.Storage.Journal;
 /// <param name="pool">Gets the chunk when its last reference is released.</param>
 /// <param name="address">Mapped memory, which the chunk owns. It is not from the C library, which would keep a freed chunk once more, in each thread's arena.</param>
 /// <param name="size">Whole pages.</param>
-internal sealed unsafe class Chunk(ChunkPool pool, nint address, int size) : MemoryManager<byte>
+public sealed unsafe class Chunk(ChunkPool pool, nint address, int size) : MemoryManager<byte>
 {
     private readonly byte* _memory = (byte*)address;
     private int _references = 1;

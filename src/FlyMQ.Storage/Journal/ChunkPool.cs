@@ -1,5 +1,5 @@
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Buffers;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Storage.Journal;
 
@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Journal;
 /// </summary>
 /// <param name="chunkBytes">The size of an ordinary chunk. A larger batch gets a larger one.</param>
 /// <param name="maxKeptBytes">The limit for the chunks that are kept.</param>
-internal sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
+public sealed class ChunkPool(int chunkBytes, long maxKeptBytes)
 {
     public const int PageSize = 4096;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Collections;
 using System.Collections.Concurrent;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 
 namespace FlyMQ.Storage.Journal;
 

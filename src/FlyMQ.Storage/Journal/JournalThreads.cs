@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Threads;
 
 namespace FlyMQ.Storage.Journal;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Storage.Journal;
 

@@ -3,7 +3,7 @@ using FlyMQ.Storage.Recovery;
 namespace FlyMQ.Storage.Kept;
 
 /// <summary>Decides when the <see cref="KeptCollector"/> makes a pass, and runs it on a thread of its own.</summary>
-internal sealed class CollectorTurns
+public sealed class CollectorTurns
 {
     /// <summary>A pass reads the places of all segments, so it is followed by a rest that is so many times as long.</summary>
     private const int RestFactor = 10;

@@ -1,7 +1,7 @@
 namespace FlyMQ.Storage.Kept;
 
 /// <summary>Says which batches stay in the journal's file for good, and are not copied (docs/decisions/0081).</summary>
-internal sealed record KeepingRules
+public sealed record KeepingRules
 {
     /// <summary>A smaller batch is copied to its segment. Each kept one costs its readers a read of its own.</summary>
     public int MinBatchBytes { get; init; } = 32 << 10;

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Storage.Kept;
 
@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Kept;
 /// The folder <c>journal/kept</c>. Its files are the journal's until a checkpoint covers them, and afterwards hold
 /// batches of segments. Each is named by its generation, and is never written again.
 /// </summary>
-internal sealed class KeptFolder(IFiles files, string journalFolder)
+public sealed class KeptFolder(IFiles files, string journalFolder)
 {
     private const string Suffix = ".kept";
     private const int Digits = 16;

@@ -3,7 +3,7 @@ namespace FlyMQ.Storage.Kept;
 /// <summary>What the checkpoint knows of a segment's kept batches, so that the loss of their places is noticed.</summary>
 /// <param name="Count">The entries of its <c>.places</c> file; at least one.</param>
 /// <param name="LastPosition">The position of the last one's hole in the log file.</param>
-internal sealed record KeptSummary(int Count, int LastPosition, long FirstGeneration, long LastGeneration)
+public sealed record KeptSummary(int Count, int LastPosition, long FirstGeneration, long LastGeneration)
 {
     public const int Numbers = 4;
 

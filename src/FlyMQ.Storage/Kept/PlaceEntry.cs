@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Kept;
@@ -9,7 +9,7 @@ namespace FlyMQ.Storage.Kept;
 /// the kept file 16–19, and CRC-32C of these 20–23. Positions and generations ascend in a file.
 /// </summary>
 /// <param name="Position">The position of the batch in its segment, whose log file has a hole there.</param>
-internal readonly record struct PlaceEntry(int Position, int Length, KeptPlace Place)
+public readonly record struct PlaceEntry(int Position, int Length, KeptPlace Place)
 {
     public const int Size = 24;
     private const int CrcPosition = 20;

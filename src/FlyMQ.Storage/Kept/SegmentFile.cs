@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Kept;

@@ -4,7 +4,7 @@ namespace FlyMQ.Storage.Kept;
 /// The kept files that are mostly holes, once holes dominate the folder. That happens when a small topic outlives a large
 /// one, and a copy without holes then takes many times the room. With one retention the limit is never reached. Immutable.
 /// </summary>
-internal sealed class SparseFiles
+public sealed class SparseFiles
 {
     /// <summary>The most that the files may be longer than their batches. So at most a third of all batches is copied.</summary>
     private const int MaxRatio = 3;

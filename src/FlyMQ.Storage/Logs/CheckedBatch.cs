@@ -3,4 +3,4 @@ using FlyMQ.Records;
 namespace FlyMQ.Storage.Logs;
 
 /// <param name="Control">All bytes of a control batch, until the next batch is read. Empty for any other.</param>
-internal readonly record struct CheckedBatch(RecordBatchHeader Header, ReadOnlyMemory<byte> Control);
+public readonly record struct CheckedBatch(RecordBatchHeader Header, ReadOnlyMemory<byte> Control);

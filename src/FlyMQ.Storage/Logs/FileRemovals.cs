@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Logs;
@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Logs;
 /// Removes the folders of deleted logs, and the files of segments that retention has given up. It works on a thread that ends when nothing is left. Nobody waits for it, because large files take long.
 /// Any thread may add to its work. The next start knows what it has to remove if a stop leaves something: by a folder's name, and by the start offset of a log.
 /// </summary>
-internal sealed class FileRemovals
+public sealed class FileRemovals
 {
     /// <summary>Clients can delete topics faster than the thread removes them. Beyond this a deletion waits for its files, and its partitions count towards their limit meanwhile.</summary>
     private const int MaxWaitingForFolders = 10_000;

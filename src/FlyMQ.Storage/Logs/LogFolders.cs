@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
 using FlyMQ.Records;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 

@@ -4,7 +4,7 @@ using FlyMQ.Storage.Segments;
 namespace FlyMQ.Storage.Logs;
 
 /// <summary>A place where a log's next batches lie: a segment, or one batch of the tail. Its file or memory stays until this is disposed.</summary>
-internal readonly struct LogPart : IDisposable
+public readonly struct LogPart : IDisposable
 {
     private readonly TailBatch _batch;
 

@@ -12,7 +12,7 @@ namespace FlyMQ.Storage.Logs;
 /// <remarks>
 /// The gate guards all of it, and is held for work in memory only. Offsets and sizes may be read without it. The settler reads the segments without it, because nobody else changes the list.
 /// </remarks>
-internal sealed class LogState
+public sealed class LogState
 {
     private readonly SmallSegments _smallSegments;
     private Segment[] _segments = [];

@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Logs;
 
 /// <summary>The segment that new batches belong to, which the settler may have yet to make. Says when the next one begins. Touched under the log's gate only.</summary>
 /// <param name="id">The log, from which the jitter of its segments follows.</param>
-internal sealed class NextSegment(TopicIdPartition id)
+public sealed class NextSegment(TopicIdPartition id)
 {
     private readonly uint _seed = BitOperations.Crc32C(Crc32C.Compute(id.TopicId.ToByteArray()), (uint)id.Partition);
     private long _bytes;

@@ -1,5 +1,5 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 
@@ -11,7 +11,7 @@ namespace FlyMQ.Storage.Logs;
 /// </summary>
 /// <param name="state">The log's segments and tail.</param>
 /// <param name="queueToCount">Called when headers have to be read.</param>
-internal sealed class RecordTally(LogState state, Action queueToCount)
+public sealed class RecordTally(LogState state, Action queueToCount)
 {
     private long _records;
     private long _belowStart;

@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Recovery;
 /// </summary>
 /// <param name="Offset">The snapshot covers the batches below this offset.</param>
 /// <param name="Bytes">The entries. Each field is a varint of its difference from that field in the entry before, so most take one byte.</param>
-internal sealed record InlineSnapshot(Offset Offset, byte[] Bytes)
+public sealed record InlineSnapshot(Offset Offset, byte[] Bytes)
 {
     private const int Fields = 8, MaxBytesOfEntry = Fields * Varint.MaxSize;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Recovery;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;

@@ -1,6 +1,6 @@
 using System.Globalization;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;

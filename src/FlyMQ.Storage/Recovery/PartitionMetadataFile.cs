@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;

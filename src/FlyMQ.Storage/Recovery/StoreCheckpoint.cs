@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Compaction;
 using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Segments;
@@ -180,7 +180,7 @@ internal sealed record StoreCheckpoint(
 /// <param name="Samples">Some of the last segment's index entries after <paramref name="Entries"/>.</param>
 /// <param name="Producers">A snapshot at or below <paramref name="RecoveryPoint"/> that is newer than the log's snapshot files; null when there is none.</param>
 /// <param name="Cleaner">Null for a log that was never cleaned and has no gaps.</param>
-internal readonly record struct LogCheckpoint(
+public readonly record struct LogCheckpoint(
     Offset StartOffset, Offset HighWatermark, Offset RecoveryPoint, Offset SegmentBase, long SegmentBytes, IndexEntries Entries,
     long SegmentFirstTimestampMs, Offset NoProducersBelow, IReadOnlyList<SegmentNote> Notes, IReadOnlyList<IndexSample> Samples, InlineSnapshot? Producers,
     CleanerProgress? Cleaner = null)
@@ -202,4 +202,4 @@ internal readonly record struct LogCheckpoint(
 /// <param name="MaxTimestampMs">The greatest timestamp of its batches; −1 if none has one, or it is not known.</param>
 /// <param name="Bytes">The length of its file; −1 if it is not known. Offsets cannot show that a cleaned segment has lost its end.</param>
 /// <param name="Kept">Null if it has no kept batches.</param>
-internal readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs, long MaxTimestampMs, long Bytes = -1, KeptSummary? Kept = null);
+public readonly record struct SegmentNote(Offset Base, long Records, long UntimedAppendMs, long MaxTimestampMs, long Bytes = -1, KeptSummary? Kept = null);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Platforms;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Logs;

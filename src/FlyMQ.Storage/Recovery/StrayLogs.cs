@@ -1,5 +1,5 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Segments;
 
 namespace FlyMQ.Storage.Recovery;
@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Recovery;
 /// Logs that the cluster's metadata does not know: a folder that was restored beside older metadata has them. Their folders stay among the topics under another
 /// name (<c>TOPIC-PARTITION.TOPICID-stray</c>) and are neither opened nor deleted. Each has its part of the checkpoint in it, so that it comes back as it was.
 /// </summary>
-internal sealed class StrayLogs(IFiles files, string topicsPath)
+public sealed class StrayLogs(IFiles files, string topicsPath)
 {
     private int _count;
     private long _renamesBegun;

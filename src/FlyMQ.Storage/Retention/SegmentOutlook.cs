@@ -8,4 +8,4 @@ internal readonly record struct SegmentOutlook(long MaxTimestampMs, long BytesBe
 
 /// <param name="BytesLeft">Until it is full.</param>
 /// <param name="AtMs">When a record of that time would be too young for it, ms since 1970; <see cref="double.PositiveInfinity"/> when that is not known.</param>
-internal readonly record struct SegmentRoll(long BytesLeft, double AtMs);
+public readonly record struct SegmentRoll(long BytesLeft, double AtMs);

@@ -5,7 +5,7 @@ namespace FlyMQ.Storage.Segments;
 /// <param name="position">The position of the batch.</param>
 /// <param name="isUnread">The disk could not read it. That may pass, for example when a path to the disk fails over.</param>
 /// <param name="more">Further sentences, each after a space.</param>
-internal sealed class DamagedLogException(string path, long position, bool isUnread = false, string more = "")
+public sealed class DamagedLogException(string path, long position, bool isUnread = false, string more = "")
     : IOException($"{path} {(isUnread ? "cannot be read" : "is damaged")} at byte {position}.{more}")
 {
     public bool IsUnread => isUnread;

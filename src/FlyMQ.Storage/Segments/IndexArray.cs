@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace FlyMQ.Storage.Segments;
 
 /// <summary>Entries of an index in memory: added by one thread, read by any.</summary>
-internal sealed class IndexArray<T>(T[] entries, int count)
+public sealed class IndexArray<T>(T[] entries, int count)
     where T : struct
 {
     private const int FirstEntries = 8;

@@ -5,7 +5,7 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 /// <param name="limitBytes">The limit of the entries that files lack. Past it the settler writes some to their files, and readers keep none that they had to build.</param>
 /// <param name="sampleIntervalBytes">See <see cref="LogStoreOptions.IndexSampleIntervalBytes"/>.</param>
-internal sealed class IndexMemory(long limitBytes, int sampleIntervalBytes)
+public sealed class IndexMemory(long limitBytes, int sampleIntervalBytes)
 {
     // Readers of one segment may be at different places of it.
     private const int PiecesOfSegment = 4;

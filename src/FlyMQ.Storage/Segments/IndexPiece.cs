@@ -4,7 +4,7 @@ namespace FlyMQ.Storage.Segments;
 /// <param name="owner">The segment's indexes.</param>
 /// <param name="cuts">How often the segment had been cut when the reader began.</param>
 /// <param name="entries">The entries.</param>
-internal sealed class IndexPiece(SegmentIndexes owner, int cuts, IndexArray<OffsetEntry> entries)
+public sealed class IndexPiece(SegmentIndexes owner, int cuts, IndexArray<OffsetEntry> entries)
 {
     public IndexArray<OffsetEntry> Entries => entries;
 

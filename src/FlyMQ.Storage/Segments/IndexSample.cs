@@ -6,4 +6,4 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 /// <param name="Batch">The entry of the offset index.</param>
 /// <param name="Greatest">The greatest timestamp up to and including that batch; −1 when there is none. Each sample needs its own, because a truncation may make any of them the last.</param>
-internal readonly record struct IndexSample(OffsetEntry Batch, TimeEntry Greatest);
+public readonly record struct IndexSample(OffsetEntry Batch, TimeEntry Greatest);

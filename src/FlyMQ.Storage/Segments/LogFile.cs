@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Segments;
@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Segments;
 /// The log file of one segment: opened when somebody needs it, closed when another needs its place or nobody used it for a while. Read by anybody, written by the
 /// settler only. A written file is flushed before it is closed, because only a handle that was open during the write reports its errors for sure.
 /// </summary>
-internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
+public sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
 {
     private const int Closed = int.MinValue / 2;
 
@@ -469,7 +469,7 @@ internal sealed class LogFile(OpenLogFiles open, Func<IFile> openFile)
 }
 
 /// <summary>A log file that is open until this is disposed.</summary>
-internal readonly struct LogFileUse(LogFile log, IFile file) : IDisposable
+public readonly struct LogFileUse(LogFile log, IFile file) : IDisposable
 {
     public IFile File => file;
 

@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 /// <param name="LastOffset">The last offset of the batch, relative to the segment's base.</param>
 /// <param name="Position">The position of the batch in the log file. Never 0: a search begins there without an entry.</param>
-internal readonly record struct OffsetEntry(int LastOffset, int Position) : IIndexEntry<OffsetEntry>
+public readonly record struct OffsetEntry(int LastOffset, int Position) : IIndexEntry<OffsetEntry>
 {
     public static string Kind => LogFileNames.OffsetIndex;
 

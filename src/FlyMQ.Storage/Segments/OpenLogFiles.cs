@@ -8,7 +8,7 @@ namespace FlyMQ.Storage.Segments;
 /// The file to close is chosen from all of them and is not the oldest: the settler goes through all logs in turn, so with one log more than handles the oldest file is always
 /// the next one wanted. If every file is in use, one more is opened all the same, and its user closes it.
 /// </remarks>
-internal sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
+public sealed class OpenLogFiles(int limit, Action<int>? firstShared = null)
 {
     private const int Looks = 16;
 

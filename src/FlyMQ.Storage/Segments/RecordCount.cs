@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Segments;
 /// without a count (one that was cut) is taken to have a record at each offset until its headers have been read again.
 /// </summary>
 /// <remarks>Changed by the settler under the log's gate; only the walk over headers is the settler's alone.</remarks>
-internal sealed class RecordCount
+public sealed class RecordCount
 {
     private long _counted;
     private long _presumed;

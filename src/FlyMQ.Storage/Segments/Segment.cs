@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Kept;
 
@@ -10,7 +10,7 @@ namespace FlyMQ.Storage.Segments;
 /// A run of settled batches in one file, with its indexes. Written by the settler only; read by anybody who holds a reference. The log file is opened when
 /// needed (<see cref="LogFile"/>), index files are for as long as they are read or written. All are deleted when the last reference goes.
 /// </summary>
-internal sealed class Segment
+public sealed class Segment
 {
     private readonly SegmentFiles _files;
     private readonly SegmentIndexes _indexes;

@@ -1,12 +1,12 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Kept;
 using FlyMQ.Storage.Logs;
 
 namespace FlyMQ.Storage.Segments;
 
 /// <summary>The folder of one log's segments. Its name changes once, when the log is deleted.</summary>
-internal sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles logFiles, LogStoreMetrics metrics)
+public sealed class SegmentFiles(IFiles files, string folder, OpenLogFiles logFiles, LogStoreMetrics metrics)
 {
     // Held while a segment's file is deleted: the folder's name may belong to another log at once after it is renamed, and that log may have files of the same names.
     private readonly Lock _naming = new();

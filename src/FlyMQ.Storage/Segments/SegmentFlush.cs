@@ -1,7 +1,7 @@
 namespace FlyMQ.Storage.Segments;
 
 /// <summary>A segment's part in a checkpoint: its log file up to this size, and its indexes up to these entries.</summary>
-internal readonly record struct SegmentFlush(Segment Segment, long Size, IndexEntries? Indexes)
+public readonly record struct SegmentFlush(Segment Segment, long Size, IndexEntries? Indexes)
 {
     /// <summary>Settler. The checkpoint did not come about: the next one has to flush the segment.</summary>
     public void GiveUp()

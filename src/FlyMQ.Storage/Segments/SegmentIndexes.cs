@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Segments;
@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Segments;
 /// The offset index and the time index of one segment. Their files hold most entries, and any thread looks them up there. Memory holds those that the files lack: the settler adds entries, and checkpoints
 /// save them. A crash may lose entries, and files may be lost. Then the entries are built from the headers of the log.
 /// </summary>
-internal sealed class SegmentIndexes
+public sealed class SegmentIndexes
 {
     /// <summary>The segment that is written to saves its indexes when it has so many new entries, and so many bytes behind the last saved one. Until then checkpoints keep samples of them.</summary>
     private const int UnsavedEntries = 64, UnsavedBytes = 4 << 20;

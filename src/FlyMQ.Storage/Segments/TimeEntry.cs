@@ -7,7 +7,7 @@ namespace FlyMQ.Storage.Segments;
 /// </summary>
 /// <param name="TimestampMs">The greatest timestamp, ms since 1970.</param>
 /// <param name="LastOffset">The last offset of the first batch that has it, relative to the segment's base.</param>
-internal readonly record struct TimeEntry(long TimestampMs, int LastOffset) : IIndexEntry<TimeEntry>
+public readonly record struct TimeEntry(long TimestampMs, int LastOffset) : IIndexEntry<TimeEntry>
 {
     public static string Kind => LogFileNames.TimeIndex;
 

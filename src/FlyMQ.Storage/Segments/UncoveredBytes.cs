@@ -1,5 +1,5 @@
 using System.IO.Hashing;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Storage.Journal;
 
 namespace FlyMQ.Storage.Segments;

@@ -4,7 +4,7 @@ namespace FlyMQ.Storage.Segments;
 /// The parts of segments that are on their way to the disk. The disk serves requests in their order, so the journal's rounds, and with them the producers, wait behind all of it. At the limit the settler
 /// waits for the oldest part before it sends more. Used by the settler alone.
 /// </summary>
-internal sealed class WriteBackWindow
+public sealed class WriteBackWindow
 {
     /// <summary>The limit while the store has little to do. The settler has time then, and an acknowledgement should hardly wait for it.</summary>
     public const long CalmBytes = 256 << 10;

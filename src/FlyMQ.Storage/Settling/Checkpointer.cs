@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Recovery;
 using FlyMQ.Storage.Segments;
 

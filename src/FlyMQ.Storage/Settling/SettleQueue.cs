@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Files;
 
 namespace FlyMQ.Storage.Settling;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Threads;
 using FlyMQ.Records;
-using FlyMQ.Files;
 using FlyMQ.Storage.Erasing;
 using FlyMQ.Storage.Journal;
 using FlyMQ.Storage.Segments;

@@ -5,7 +5,7 @@ namespace FlyMQ.Storage.Settling;
 /// whatever it holds. Without bounds, a client could send small records that are weeks apart: producers would wait for the files, and the disk would fill with them. Safe to call from any thread.
 /// </summary>
 /// <param name="max">The number of segments in the store (<see cref="LogStoreOptions.SmallSegments"/>).</param>
-internal sealed class SmallSegments(int max)
+public sealed class SmallSegments(int max)
 {
     private const int MaxPerLog = 10_000;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 
 namespace FlyMQ.Storage.Transactions;
@@ -10,7 +10,7 @@ namespace FlyMQ.Storage.Transactions;
 /// </summary>
 /// <param name="First">The marker of the first entry. It names the file.</param>
 /// <param name="Last">The marker of the last entry. Bytes behind that entry mean nothing.</param>
-internal sealed record AbortIndex(AbortIndexes Folder, Offset First, Offset Last, long Count)
+public sealed record AbortIndex(AbortIndexes Folder, Offset First, Offset Last, long Count)
 {
     public const int EntrySize = 36;
 

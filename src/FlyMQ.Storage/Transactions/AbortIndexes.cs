@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
 using FlyMQ.Storage.Segments;
@@ -10,7 +10,7 @@ namespace FlyMQ.Storage.Transactions;
 /// The files of one log's aborted transactions. They follow from the log, and count only as far as the partition and its
 /// snapshots name them. So a crash or a cut leaves nothing to repair. Any thread.
 /// </summary>
-internal sealed class AbortIndexes(SegmentFiles files, LogState state, SpaceWatch space)
+public sealed class AbortIndexes(SegmentFiles files, LogState state, SpaceWatch space)
 {
     /// <summary>Small segments share a file, because each snapshot names all files.</summary>
     private const int LeastEntries = 4096;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Testing.Faults;
 

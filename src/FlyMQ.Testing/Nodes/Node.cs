@@ -1,11 +1,10 @@
 using FlyMQ.Broker.Logging;
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Security;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 using FlyMQ.Testing.Faults;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Testing.Faults;
 using Microsoft.Extensions.Logging.Abstractions;

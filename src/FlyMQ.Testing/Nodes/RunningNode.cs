@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
@@ -20,9 +20,9 @@ internal sealed class RunningNode(BrokerHost host, Principal user) : IAsyncDispo
 
     public BrokerHost Host => host;
 
-    public int NodeId => _backend.Parts.NodeId;
+    public int NodeId => _backend.Node.NodeId;
 
-    public ClusterImage Image => _backend.Parts.Metadata.Image;
+    public ClusterImage Image => _backend.Node.Metadata.Image;
 
     /// <summary>Sends a request without a socket, so it needs no login and meets no dropped connection.</summary>
     /// <exception cref="NotYetException">The node gave no answer.</exception>

@@ -7,18 +7,18 @@ namespace FlyMQ.Tiering.Adopting;
 
 /// <summary>A partition whose pointer changes. The offsets are those that it has afterwards.</summary>
 /// <param name="Resets">Its replicas are emptied, and begin again at the tiered end.</param>
-internal sealed record AdoptedPartition(string Topic, int Partition, Offset Start, Offset TieredEnd, bool Resets);
+public sealed record AdoptedPartition(string Topic, int Partition, Offset Start, Offset TieredEnd, bool Resets);
 
 /// <summary>Records that an adoption gives up, and of which no other copy is known.</summary>
 /// <param name="End">The offset after the last of them.</param>
 /// <param name="Reason">Sentences for an operator.</param>
-internal sealed record AdoptionLoss(string Topic, int Partition, Offset Start, Offset End, string Reason);
+public sealed record AdoptionLoss(string Topic, int Partition, Offset Start, Offset End, string Reason);
 
 /// <summary>
 /// Decides what the adoption of a stranger's catalog changes, and what it gives up. The bucket wins: where both
 /// clusters have records at the same offsets, the stranger's stay. Pure.
 /// </summary>
-internal sealed class AdoptionPlan
+public sealed class AdoptionPlan
 {
     private readonly StrangersCatalog _catalog;
     private readonly List<AdoptedPointer> _pointers = [];

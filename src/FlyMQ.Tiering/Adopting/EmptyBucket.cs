@@ -4,7 +4,7 @@ namespace FlyMQ.Tiering.Adopting;
 /// A bucket without any of the cluster's objects has either lost them all, or is not the one that has them. A process
 /// that has never seen them there leaves that question to an operator. Its methods throw <see cref="ObjectStoreException"/>.
 /// </summary>
-internal static class EmptyBucket
+public static class EmptyBucket
 {
     public static async Task<bool> IsInDoubtAsync(NodeTiers tiers) =>
         !tiers.HasFoundBucket && await LacksAllAsync(tiers).ConfigureAwait(false);

@@ -12,7 +12,7 @@ namespace FlyMQ.Tiering.Adopting;
 /// <param name="DiffersFrom">The first offset at which the stranger has another record. Null if there is none.</param>
 /// <param name="LacksObjects">The stranger has swept objects that the cluster's own pointer names.</param>
 /// <param name="HeldAt">The hold since which the log has taken no records; 0 without one.</param>
-internal sealed record ReplicaFinding(
+public sealed record ReplicaFinding(
     Guid TopicId,
     int Partition,
     int LeaderEpoch,
@@ -27,7 +27,7 @@ internal sealed record ReplicaFinding(
 /// Compares one replica with a stranger's pointer. It compares batches, because a cluster from a backup uses the
 /// original's leader epochs again. Logs that agree at an offset agree before it, so it reads few.
 /// </summary>
-internal sealed class ReplicaSurvey
+public sealed class ReplicaSurvey
 {
     private const int ReplicasAtOnce = 8;
 

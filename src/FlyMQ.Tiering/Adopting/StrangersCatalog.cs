@@ -7,7 +7,7 @@ namespace FlyMQ.Tiering.Adopting;
 /// <summary>The newest catalog that another cluster with this id has written.</summary>
 /// <param name="WrittenAt">By the store's clock.</param>
 /// <param name="Others">The strangers' catalogs of the same version.</param>
-internal sealed record StrangersCatalog(
+public sealed record StrangersCatalog(
     ObjectId Id,
     string Key,
     DateTimeOffset WrittenAt,

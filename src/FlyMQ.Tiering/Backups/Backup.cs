@@ -7,7 +7,7 @@ using FlyMQ.Tiering.Mending;
 namespace FlyMQ.Tiering.Backups;
 
 /// <summary>What a <see cref="Backup"/> does about earlier uploads that the bucket has lost.</summary>
-internal enum EarlierUploads
+public enum EarlierUploads
 {
     Trusted,
 
@@ -25,7 +25,7 @@ internal enum EarlierUploads
 /// The controller writes a catalog after the request. Each leader then uploads up to its high watermark, and reports. A
 /// second catalog has those commits. Requests that come together share the uploads and the catalogs.
 /// </remarks>
-internal sealed class Backup(NodeTiers tiers)
+public sealed class Backup(NodeTiers tiers)
 {
     private readonly TierParts _parts = tiers.Parts;
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Tiering.Backups;
 
 /// <summary>Why a <see cref="Backup"/> lacks a partition.</summary>
 /// <param name="Holdup">As the leader has reported it. Null if the reason lies elsewhere.</param>
-internal sealed record BackupProblem(string Sentence, BackupHoldup? Holdup = null)
+public sealed record BackupProblem(string Sentence, BackupHoldup? Holdup = null)
 {
     private const int MaxNamed = 3;
 

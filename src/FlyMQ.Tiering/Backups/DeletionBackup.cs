@@ -7,7 +7,7 @@ using FlyMQ.Tiering.Mending;
 namespace FlyMQ.Tiering.Backups;
 
 /// <summary>The backup that comes before a deletion of tiered records, so that the deletion can be undone. Any thread.</summary>
-internal sealed class DeletionBackup(NodeTiers tiers)
+public sealed class DeletionBackup(NodeTiers tiers)
 {
     private readonly TierParts _parts = tiers.Parts;
 

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
-using FlyMQ.Records;
 using FlyMQ.Tiering.Adopting;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Mending;
@@ -15,7 +14,7 @@ namespace FlyMQ.Tiering.Catalogs;
 /// One loop calls it while the node leads the quorum. A deposed controller that goes on does no harm.
 /// </summary>
 /// <param name="savepoints">Null if catalogs have none.</param>
-internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = null)
+public sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = null)
 {
     private const int MaxUnknown = 16;
     private const long FirstSweepMs = 600_000;

@@ -1,4 +1,4 @@
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;

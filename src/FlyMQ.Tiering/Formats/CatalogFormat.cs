@@ -6,11 +6,11 @@ using FlyMQ.Metadata.Tiers;
 namespace FlyMQ.Tiering.Formats;
 
 /// <param name="SealedUsers">Empty if the cluster had no <see cref="CatalogSecret"/>.</param>
-internal sealed record CatalogContent(ClusterImage Image, ImmutableArray<byte> SealedUsers, Savepoint Savepoint);
+public sealed record CatalogContent(ClusterImage Image, ImmutableArray<byte> SealedUsers, Savepoint Savepoint);
 
 /// <summary>A catalog as a listing has it.</summary>
 /// <param name="WrittenAtMs">By the store's clock, since 1970.</param>
-internal readonly record struct ListedCatalog(ObjectId Id, long Bytes, long WrittenAtMs);
+public readonly record struct ListedCatalog(ObjectId Id, long Bytes, long WrittenAtMs);
 
 /// <summary>A catalog is the metadata image without its secrets: the users' keys, and the bytes that salts come from.</summary>
 internal static class CatalogFormat

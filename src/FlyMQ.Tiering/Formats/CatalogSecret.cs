@@ -8,7 +8,7 @@ using FlyMQ.Metadata.Tiers;
 namespace FlyMQ.Tiering.Formats;
 
 /// <summary>Encrypts the users in a catalog with AES-GCM. It is no record, which would print the secret.</summary>
-internal sealed class CatalogSecret(string secret)
+public sealed class CatalogSecret(string secret)
 {
     public const int MinLength = 32;
 

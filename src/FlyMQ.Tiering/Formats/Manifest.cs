@@ -14,7 +14,7 @@ namespace FlyMQ.Tiering.Formats;
 /// <param name="ListBytes">The size of a range's index, or of the page.</param>
 /// <param name="FirstTimestampMs">Of its first record; −1 if that has none.</param>
 /// <param name="RetainedFromMs">The greatest timestamp, where records without one count with the time of their upload.</param>
-internal sealed record ManifestEntry(
+public sealed record ManifestEntry(
     bool IsPage,
     ObjectId Id,
     Offset Base,
@@ -91,12 +91,12 @@ internal sealed record ManifestEntry(
         );
 }
 
-internal readonly record struct EpochStart(LeaderEpoch Epoch, Offset Start);
+public readonly record struct EpochStart(LeaderEpoch Epoch, Offset Start);
 
 /// <summary>Lists what the bucket has of a partition.</summary>
 /// <param name="Entries">Without gaps. Pages come first. Entries below the pointer's start may have been swept.</param>
 /// <param name="Producers">At the end of the last entry.</param>
-internal sealed record Manifest(
+public sealed record Manifest(
     ImmutableArray<ManifestEntry> Entries,
     ImmutableArray<EpochStart> Epochs,
     IReadOnlyList<ProducerSnapshotEntry> Producers

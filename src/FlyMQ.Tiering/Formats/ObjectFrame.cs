@@ -9,7 +9,7 @@ namespace FlyMQ.Tiering.Formats;
 /// The frame of every object but data: magic, format, kind, the object's id, one structure in the metadata's encoding,
 /// and the CRC-32C of all that. A later release may append fields to a structure.
 /// </summary>
-internal static class ObjectFrame
+public static class ObjectFrame
 {
     private const byte Format = 1;
 

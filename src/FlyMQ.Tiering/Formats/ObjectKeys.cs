@@ -6,7 +6,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Tiering.Formats;
 
 /// <summary>The kinds of objects. A key ends in the name, and an object with a frame has the number.</summary>
-internal enum ObjectKind : byte
+public enum ObjectKind : byte
 {
     Data = 0,
     Index = 1,
@@ -18,7 +18,7 @@ internal enum ObjectKind : byte
 
 /// <summary>The keys of one cluster's objects. Numbers have 20 digits, so that listings are in their order.</summary>
 /// <param name="root">The beginning of all of them, with its last slash.</param>
-internal sealed class ObjectKeys(string root)
+public sealed class ObjectKeys(string root)
 {
     private static readonly string[] Extensions = ["data", "index", "page", "manifest"];
 

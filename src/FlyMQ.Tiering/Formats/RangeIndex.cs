@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering.Formats;
 /// <summary>Whole batches in a range's data.</summary>
 /// <param name="End">The offset after its last record.</param>
 /// <param name="Crc">The CRC-32C of its bytes. A batch's own leaves out its offset, its length and its epoch.</param>
-internal readonly record struct Block(Offset End, int Position, int Bytes, long MaxTimestampMs, uint Crc)
+public readonly record struct Block(Offset End, int Position, int Bytes, long MaxTimestampMs, uint Crc)
 {
     /// <summary>The offsets at its end for which compaction has left at most headers.</summary>
     public long EmptyOffsets { get; init; }
@@ -16,7 +16,7 @@ internal readonly record struct Block(Offset End, int Position, int Bytes, long 
 
 /// <summary>Divides a range's data into blocks.</summary>
 /// <param name="Aborted">Every aborted transaction that overlaps the range.</param>
-internal sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<AbortedTransaction> Aborted)
+public sealed record RangeIndex(ImmutableArray<Block> Blocks, ImmutableArray<AbortedTransaction> Aborted)
 {
     /// <summary>The range's end, if compaction has left no batch there. It lets a repair tell that from a lost range.</summary>
     public Offset CleanedEnd { get; init; }

@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering.Formats;
 /// <param name="Offset">A consumer group's committed offset, or a share group's start offset.</param>
 /// <param name="Metadata">That of the commit, or the share group's dead jobs below the offset.</param>
 /// <param name="IsMirrored">A mirror has copied it, and it was not changed since.</param>
-internal readonly record struct SavedOffset(
+public readonly record struct SavedOffset(
     TopicIdPartition Partition,
     long Offset,
     string Metadata,
@@ -16,7 +16,7 @@ internal readonly record struct SavedOffset(
 );
 
 /// <summary>Has no time of a commit, so a group that commits the same offsets again causes no upload.</summary>
-internal sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<SavedOffset> Offsets)
+public sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<SavedOffset> Offsets)
 {
     public static void WriteAll(MetadataWriter writer, ImmutableArray<SavedGroup> groups) =>
         writer.List(groups, static (w, group) =>
@@ -46,4 +46,4 @@ internal sealed record SavedGroup(string Id, bool IsShareGroup, ImmutableArray<S
 /// <summary>Names an object with all groups of one partition of <c>__consumer_offsets</c>.</summary>
 /// <param name="Id">Its version is that of an image in which the writer leads the partition.</param>
 /// <param name="Offset">That partition's high watermark. It orders the objects of one version.</param>
-internal readonly record struct GroupsId(int Shard, ObjectId Id, Offset Offset);
+public readonly record struct GroupsId(int Shard, ObjectId Id, Offset Offset);

@@ -6,10 +6,10 @@ using FlyMQ.Records;
 namespace FlyMQ.Tiering.Formats;
 
 /// <summary>A transaction that had no marker at a savepoint. A restore to that point takes it for aborted.</summary>
-internal readonly record struct UndecidedTransaction(long ProducerId, Offset FirstOffset);
+public readonly record struct UndecidedTransaction(long ProducerId, Offset FirstOffset);
 
 /// <summary>A partition's high watermark at a savepoint, as its leader of that epoch has told it.</summary>
-internal sealed record SavedEnd(TopicIdPartition Id, LeaderEpoch Epoch, Offset End)
+public sealed record SavedEnd(TopicIdPartition Id, LeaderEpoch Epoch, Offset End)
 {
     public ImmutableArray<UndecidedTransaction> Undecided { get; init; } = [];
 
@@ -27,7 +27,7 @@ internal sealed record SavedEnd(TopicIdPartition Id, LeaderEpoch Epoch, Offset E
 /// <param name="Ends">Also of topics that may be tiered later. Lacks the partitions whose leaders have not answered.</param>
 /// <param name="Groups">Were read before the ends, so no offset lies beyond its output. Shards may be lacking too.</param>
 /// <param name="IsBetweenCommits">Each committed transaction had either all its markers or none.</param>
-internal sealed record Savepoint(ImmutableArray<SavedEnd> Ends, ImmutableArray<GroupsId> Groups, bool IsBetweenCommits)
+public sealed record Savepoint(ImmutableArray<SavedEnd> Ends, ImmutableArray<GroupsId> Groups, bool IsBetweenCommits)
 {
     public static readonly Savepoint None = new([], [], IsBetweenCommits: false);
 

@@ -12,7 +12,7 @@ namespace FlyMQ.Tiering.Holding;
 /// <summary>The rules that a <see cref="RetentionHold"/> suspends, and the records that they would take.</summary>
 /// <param name="Compacts">The topic inherits compaction, which its source may not have had.</param>
 /// <param name="NowMs">The earliest that the time of day may be.</param>
-internal sealed record HeldRules(LogConfig Config, bool Compacts, long NowMs)
+public sealed record HeldRules(LogConfig Config, bool Compacts, long NowMs)
 {
     /// <summary>No record would go, however old and large the partition gets.</summary>
     public bool KeepAll => !Compacts && !(Config.Delete && (Config.RetentionMs >= 0 || Config.RetentionBytes >= 0));

@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering.Mending;
 /// What one replica has last seen of its records in the bucket. A look at the bucket allows one pass of local retention,
 /// unless a stranger or a new loss is found before. Any thread.
 /// </summary>
-internal sealed class ReplicaTrust(NodeTiers tiers, TopicIdPartition partition)
+public sealed class ReplicaTrust(NodeTiers tiers, TopicIdPartition partition)
 {
     public const int MaxSuspects = 64;
 

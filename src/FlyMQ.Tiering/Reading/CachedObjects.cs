@@ -10,7 +10,7 @@ namespace FlyMQ.Tiering.Reading;
 /// not in memory. The attempt is then <see cref="IsIncomplete"/>.
 /// </summary>
 /// <param name="isPrefetch">Nobody waits for the objects.</param>
-internal sealed class CachedObjects(Partition partition, NodeTiers tiers, bool isPrefetch = false)
+public sealed class CachedObjects(Partition partition, NodeTiers tiers, bool isPrefetch = false)
 {
     /// <summary>Decoded entries take about so many times their bytes.</summary>
     private const int DecodedFactor = 3;

@@ -2,10 +2,10 @@ namespace FlyMQ.Tiering.Reading;
 
 /// <summary>An object, or a block of one.</summary>
 /// <param name="Block">−1 for an index, a page or a manifest.</param>
-internal readonly record struct CacheKey(Guid Object, int Block = -1);
+public readonly record struct CacheKey(Guid Object, int Block = -1);
 
 /// <summary>One download, and then its outcome. The cache's lock guards what is not volatile.</summary>
-internal sealed class CacheEntry(CacheKey key, int bytes)
+public sealed class CacheEntry(CacheKey key, int bytes)
 {
     public volatile object? Value;
     public volatile ObjectStoreException? Failure;
@@ -40,7 +40,7 @@ internal sealed class CacheEntry(CacheKey key, int bytes)
 /// advance. For the same reason an index or a page stays while it is in use, and may exceed the budget. A download that
 /// finds no room does not begin, and its reader asks again.
 /// </remarks>
-internal sealed class TierCache(TierParts parts)
+public sealed class TierCache(TierParts parts)
 {
     private const int MaxDownloads = 256;
 

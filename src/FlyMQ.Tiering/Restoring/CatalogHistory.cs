@@ -8,7 +8,7 @@ namespace FlyMQ.Tiering.Restoring;
 
 /// <param name="Place">In the listing of its <see cref="CatalogHistory"/>.</param>
 /// <param name="WrittenAtMs">By the store's clock, since 1970.</param>
-internal sealed record LoadedCatalog(int Place, long WrittenAtMs, CatalogContent Content)
+public sealed record LoadedCatalog(int Place, long WrittenAtMs, CatalogContent Content)
 {
     private readonly Dictionary<TopicIdPartition, SavedEnd> _ends = Content.Savepoint.Ends.ToDictionary(end => end.Id);
 
@@ -34,7 +34,7 @@ internal sealed record LoadedCatalog(int Place, long WrittenAtMs, CatalogContent
 /// <see cref="RestoreException"/> and <see cref="ObjectStoreException"/>.
 /// </summary>
 /// <param name="listed">In the order of their versions.</param>
-internal sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
+public sealed class CatalogHistory(Bucket bucket, List<ListedCatalog> listed)
 {
     /// <summary>A savepoint lacks a partition while its leader changes. So many earlier ones are tried instead.</summary>
     private const int StepsBack = 5;

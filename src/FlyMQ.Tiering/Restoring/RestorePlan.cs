@@ -11,7 +11,7 @@ namespace FlyMQ.Tiering.Restoring;
 /// <summary>What an operator asks of a restore.</summary>
 /// <param name="AtMs">Null for all that the bucket has.</param>
 /// <param name="TakesAllRecords">Even if a transaction then comes back in part, or a group skips work.</param>
-internal sealed record RestoreWish(long? AtMs = null, bool TakesAllRecords = false);
+public sealed record RestoreWish(long? AtMs = null, bool TakesAllRecords = false);
 
 /// <summary>
 /// Decides which records the tiered topics of a restore get. Partitions are uploaded one by one, so those with
@@ -21,7 +21,7 @@ internal sealed record RestoreWish(long? AtMs = null, bool TakesAllRecords = fal
 /// <param name="chosen">The catalog that is restored.</param>
 /// <param name="latest">The last one, or the same. It may have records that were written before the chosen one.</param>
 /// <param name="topics">Of the chosen catalog.</param>
-internal sealed class RestorePlan(
+public sealed class RestorePlan(
     CatalogHistory history,
     LoadedCatalog chosen,
     LoadedCatalog latest,

@@ -9,7 +9,7 @@ namespace FlyMQ.Tiering.Restoring;
 /// bucket. Its methods throw <see cref="RestoreException"/> and <see cref="ObjectStoreException"/>.
 /// </summary>
 /// <param name="Newest">The last catalog that can be read.</param>
-internal sealed record RestoreSource(CatalogHistory History, LoadedCatalog Newest)
+public sealed record RestoreSource(CatalogHistory History, LoadedCatalog Newest)
 {
     private const int MaxFolders = 100;
 

@@ -15,7 +15,7 @@ namespace FlyMQ.Tiering.Restoring;
 /// A later pointer needs only what an earlier one does, and the partition's own uploads. So any pointer may be copied,
 /// and a deposed controller that goes on does no harm.
 /// </remarks>
-internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
+public sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
 {
     private const int PartitionsAtOnce = 8;
     private const int PartitionsOfCommand = 2000;

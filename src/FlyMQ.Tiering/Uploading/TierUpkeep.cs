@@ -17,7 +17,7 @@ namespace FlyMQ.Tiering.Uploading;
 /// A node's work for its tiered partitions: uploads, compaction, commits, retention, and the restart of a leader that
 /// the bucket contradicts. One loop calls it, a round at a time. A round never waits for the bucket.
 /// </summary>
-internal sealed class TierUpkeep(NodeTiers tiers)
+public sealed class TierUpkeep(NodeTiers tiers)
 {
     private const int MaxUploads = 8;
     private const int RangesInMemory = 4;

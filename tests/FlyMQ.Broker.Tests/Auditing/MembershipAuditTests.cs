@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using FlyMQ.Broker.Auditing;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Replication.Cluster;
 
 namespace FlyMQ.Broker.Tests.Auditing;
 

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Broker.Apis.Configs;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Telemetry;
 using FlyMQ.Metadata;

@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;

@@ -1,6 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;

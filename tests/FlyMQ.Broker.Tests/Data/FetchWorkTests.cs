@@ -1,10 +1,9 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
+using FlyMQ.Base.Threads;
 using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;

@@ -1,7 +1,7 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;

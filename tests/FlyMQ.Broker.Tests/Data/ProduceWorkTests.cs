@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests;

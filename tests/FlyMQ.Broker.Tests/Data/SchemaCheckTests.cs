@@ -1,8 +1,8 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;

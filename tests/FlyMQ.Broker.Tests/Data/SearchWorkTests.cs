@@ -1,8 +1,8 @@
 using System.Net;
+using FlyMQ.Base.Threads;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 

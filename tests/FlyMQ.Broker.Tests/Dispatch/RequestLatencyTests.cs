@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Storage;
 using FlyMQ.Tests;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Data;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;

@@ -1,7 +1,5 @@
-using FlyMQ.Broker.Authorization;
 using System.Buffers;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol;

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Dispatch;

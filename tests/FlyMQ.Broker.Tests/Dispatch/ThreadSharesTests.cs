@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using FlyMQ.Base.Threads;
 using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Dispatch;

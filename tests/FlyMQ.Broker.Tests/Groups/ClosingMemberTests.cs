@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Groups;
 using static FlyMQ.Broker.Tests.Running.Words;

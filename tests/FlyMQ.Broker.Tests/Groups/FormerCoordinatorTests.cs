@@ -1,6 +1,6 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Groups;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;

@@ -1,4 +1,6 @@
 using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;

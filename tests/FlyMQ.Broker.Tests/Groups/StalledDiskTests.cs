@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Coordinators;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;

@@ -1,4 +1,4 @@
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Broker.Tests.Groups;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Apis.Groups;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Tests.Guarding;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Broker.Guarding;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Protocol;
@@ -7,7 +7,6 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Running.Words;

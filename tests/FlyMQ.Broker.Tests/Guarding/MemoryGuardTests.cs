@@ -1,7 +1,6 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
@@ -9,7 +9,6 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata.Configs;
@@ -9,6 +8,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Letters;
 using static FlyMQ.Broker.Tests.Mirroring.MirroringBroker;
 
 namespace FlyMQ.Broker.Tests.Mirroring;

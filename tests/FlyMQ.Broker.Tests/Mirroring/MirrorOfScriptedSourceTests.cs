@@ -1,4 +1,5 @@
 using System.Text;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata.Mirrors;

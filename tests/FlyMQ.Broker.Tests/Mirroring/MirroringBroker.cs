@@ -1,14 +1,15 @@
-extern alias KafkaClient;
-
 using System.Collections.Immutable;
 using System.Net;
-using FlyMQ.Broker.Mirroring;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Copying;
+using FlyMQ.Mirroring.Source;
 using FlyMQ.Partitions;
 using FlyMQ.Tiering;
-using MirrorSource = KafkaClient::FlyMQ.Client.Admin.MirrorSource;
+using MirrorSource = FlyMQ.Admin.Contracts.MirrorSource;
 
 namespace FlyMQ.Broker.Tests.Mirroring;
 

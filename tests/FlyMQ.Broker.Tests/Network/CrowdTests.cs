@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Configs;
 using FlyMQ.Broker.Tests.Running;

@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;

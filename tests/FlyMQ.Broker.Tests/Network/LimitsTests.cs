@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests;

@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests;

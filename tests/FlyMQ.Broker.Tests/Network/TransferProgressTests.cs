@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Network;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Network;

@@ -1,5 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Protocol;
 

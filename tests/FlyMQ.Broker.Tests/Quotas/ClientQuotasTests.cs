@@ -1,6 +1,5 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Quotas;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Quotas;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Requests.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;

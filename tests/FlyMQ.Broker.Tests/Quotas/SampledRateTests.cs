@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Broker.Requests.Quotas;
 
 namespace FlyMQ.Broker.Tests.Quotas;

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Tests.Guarding;

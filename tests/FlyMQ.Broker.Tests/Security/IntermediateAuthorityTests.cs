@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;

@@ -1,11 +1,12 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Sharing.Simulation;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Letters;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

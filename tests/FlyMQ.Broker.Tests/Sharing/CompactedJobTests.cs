@@ -1,10 +1,10 @@
 using FlyMQ.Broker.Tests.Mirroring;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
 
 namespace FlyMQ.Broker.Tests.Sharing;

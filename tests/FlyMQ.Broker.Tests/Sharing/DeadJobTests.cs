@@ -5,10 +5,10 @@ using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,18 +1,18 @@
 using System.Collections.Immutable;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Authorization;
 using FlyMQ.Broker.Tests.Configs;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Security;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Metadata.Configs.ShareConfigs;
 
 namespace FlyMQ.Broker.Tests.Sharing;

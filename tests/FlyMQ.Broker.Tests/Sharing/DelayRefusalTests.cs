@@ -1,7 +1,7 @@
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,10 +1,10 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

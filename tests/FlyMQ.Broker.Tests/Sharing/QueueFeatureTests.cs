@@ -1,9 +1,9 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -5,7 +5,8 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using FlyMQ.ShareGroups.Windows;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 
@@ -117,7 +118,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
             "the group's label"
         );
         var counters = own.Sharing.Outcomes.Collect(own.Sharing.Shares.All);
-        Assert.Equal(1, Assert.Single(counters).Value[Partitions.Sharing.ShareEvent.Deleted]);
+        Assert.Equal(1, Assert.Single(counters).Value[ShareEvent.Deleted]);
     }
 
     [Fact]
@@ -207,7 +208,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         var waiting = other.FetchAsync();
         var counters = own.Sharing.Shares.All.Single().Counters;
         await Until.TrueAsync(
-            () => Task.FromResult(counters[Partitions.Sharing.ShareEvent.DeliveryLimit] == 1),
+            () => Task.FromResult(counters[ShareEvent.DeliveryLimit] == 1),
             "the end of the lock"
         );
         await scene.ProduceAsync("b");

@@ -1,9 +1,11 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Letters;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Transactions;
 using FlyMQ.Records;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Partitions.Sharing;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -5,7 +5,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Protocol.Messages.Topics;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,12 +1,12 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tests.Sharing.Simulation;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
-using static FlyMQ.Partitions.Sharing.AcknowledgeType;
-using static FlyMQ.Partitions.Sharing.RedriveOutcome;
+using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
+using static FlyMQ.ShareGroups.Windows.RedriveOutcome;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 
@@ -125,7 +125,7 @@ public sealed class ShareWindowTests
         Assert.Equal([Earlier, Earlier], [.. _window.Redrive(LetterAt(1)), .. _window.Redrive(LetterAt(0))]);
     }
 
-    private T Decide<T>(Func<ShareGroups, Effects, T> decide) => _coordinator.Answer(decide);
+    private T Decide<T>(Func<ShardShares, Effects, T> decide) => _coordinator.Answer(decide);
 
     private ShareWindow Load()
     {

@@ -1,8 +1,8 @@
 using FlyMQ.Broker.Tests.Authorization;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

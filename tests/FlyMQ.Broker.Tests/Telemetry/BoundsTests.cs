@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Telemetry;
 

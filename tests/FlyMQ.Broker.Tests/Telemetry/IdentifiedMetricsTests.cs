@@ -1,5 +1,5 @@
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.ClientMetrics.Otlp;
-using FlyMQ.Broker.Telemetry;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 

@@ -1,8 +1,9 @@
 using System.Text;
 using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.ClientMetrics.Otlp;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Telemetry;

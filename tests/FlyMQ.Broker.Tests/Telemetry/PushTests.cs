@@ -1,6 +1,7 @@
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Records.Compression;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 

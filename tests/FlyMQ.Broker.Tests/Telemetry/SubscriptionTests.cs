@@ -1,5 +1,4 @@
 using FlyMQ.Broker.ClientMetrics;
-using FlyMQ.Broker.Telemetry;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;

@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Sharing;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;

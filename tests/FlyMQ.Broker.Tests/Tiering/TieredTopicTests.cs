@@ -1,8 +1,8 @@
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Replication.Local;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Broker.Tests.Tiering;

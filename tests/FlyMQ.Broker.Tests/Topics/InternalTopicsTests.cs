@@ -8,6 +8,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker.Tests.Topics;
 

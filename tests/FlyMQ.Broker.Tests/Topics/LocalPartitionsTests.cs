@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Net;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

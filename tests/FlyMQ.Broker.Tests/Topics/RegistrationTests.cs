@@ -1,7 +1,8 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
+using FlyMQ.Replication.Cluster;
+using FlyMQ.Replication.Local;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

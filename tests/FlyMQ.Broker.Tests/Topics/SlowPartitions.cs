@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker.Tests.Topics;
 

@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Broker.Tests.Topics;

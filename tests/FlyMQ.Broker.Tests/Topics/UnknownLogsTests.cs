@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Topics;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Net;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Tests;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Protocol;

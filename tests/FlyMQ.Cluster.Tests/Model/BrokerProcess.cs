@@ -1,12 +1,12 @@
-using FlyMQ.Broker.Replication;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Cluster.Tests.Model.Mirroring;
 using FlyMQ.Cluster.Tests.Model.Tiering;
-using FlyMQ.Files.Clocks;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
+using FlyMQ.Replication;
 using FlyMQ.Simulation.Disk;
 using Microsoft.Extensions.Logging;
 using Xunit.Sdk;
@@ -87,7 +87,7 @@ internal sealed class BrokerProcess : Actor
         foreach (var command in commands)
         {
             var proposal = Cluster.Quorum.Propose(this, command);
-            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+            yield return Wait.Until(() => Shows(proposal), SimulatedQuorum.ProposalTimeoutMs);
             if (!Shows(proposal) || !proposal.Result!.IsOk)
             {
                 onFailure();
@@ -105,7 +105,7 @@ internal sealed class BrokerProcess : Actor
 
         IEnumerable<Wait> Await()
         {
-            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+            yield return Wait.Until(() => Shows(proposal), SimulatedQuorum.ProposalTimeoutMs);
             outcome.SetResult(Shows(proposal) ? proposal.Result! : new CommandResult(ErrorCode.RequestTimedOut));
         }
     }
@@ -117,7 +117,7 @@ internal sealed class BrokerProcess : Actor
         do
         {
             proposal = Cluster.Quorum.Propose(this, command);
-            yield return Wait.Until(() => Shows(proposal), Quorum.ProposalTimeoutMs);
+            yield return Wait.Until(() => Shows(proposal), SimulatedQuorum.ProposalTimeoutMs);
         } while (!Shows(proposal));
         then(proposal.Result!);
     }

@@ -1,8 +1,8 @@
 using System.Buffers;
-using FlyMQ.Broker.Cluster;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
+using FlyMQ.Replication.Cluster;
 
 namespace FlyMQ.Cluster.Tests.Model;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Partitions.Replication;
+using FlyMQ.Replication;
 
 namespace FlyMQ.Cluster.Tests.Model;
 

@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Replication;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Replication;
 
 namespace FlyMQ.Cluster.Tests.Model;
 

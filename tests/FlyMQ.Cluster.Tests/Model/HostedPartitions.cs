@@ -1,8 +1,8 @@
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Cluster.Tests.Model;

@@ -25,7 +25,7 @@ internal sealed class SimulatedCluster
     public SimulatedCluster(World world, ClusterSettings settings, Heritage? heritage = null)
     {
         (World, Settings, Network) = (world, settings, new Network(world));
-        (Quorum, Invariants) = (new Quorum(this), new Invariants(this));
+        (Quorum, Invariants) = (new SimulatedQuorum(this), new Invariants(this));
         Tiers = settings.Tiering is null ? null : new TierChecks(this);
         Ledgers = heritage?.Ledgers
             ?? [.. Enumerable.Range(0, settings.Partitions).Select(index => new Ledger(world, index, settings.Keys))];
@@ -79,7 +79,7 @@ internal sealed class SimulatedCluster
 
     public Network Network { get; }
 
-    public Quorum Quorum { get; }
+    public SimulatedQuorum Quorum { get; }
 
     public Invariants Invariants { get; }
 

@@ -1,6 +1,5 @@
-using FlyMQ.Files;
-using FlyMQ.Hosting.Composition;
-using FlyMQ.Hosting.Running;
+using FlyMQ.Base.Files;
+using FlyMQ.Replication.Local;
 using FlyMQ.Simulation;
 using FlyMQ.Storage;
 

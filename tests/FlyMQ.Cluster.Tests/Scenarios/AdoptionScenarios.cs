@@ -126,7 +126,7 @@ public sealed class AdoptionScenarios : Scenario
     {
         BeginTiered();
         Array.ForEach(Cluster.Nodes, node => node.Kill());
-        World.Run(Quorum.ProposalTimeoutMs);
+        World.Run(SimulatedQuorum.ProposalTimeoutMs);
         Quorum.HasGoneBack = true;
         Quorum.Commit(new DisownBucket(World.NewId()));
         var calls = Tiers.Bucket.Calls.Count;

@@ -1,9 +1,8 @@
 using System.Buffers;
+using FlyMQ.Base.Files;
 using FlyMQ.Cluster.Tests.Model;
-using FlyMQ.Files;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
-using FlyMQ.Records;
 
 namespace FlyMQ.Cluster.Tests.Scenarios;
 

@@ -23,7 +23,7 @@ public abstract class Scenario : IDisposable
 
     internal World World => Cluster.World;
 
-    internal Quorum Quorum => Cluster.Quorum;
+    internal SimulatedQuorum Quorum => Cluster.Quorum;
 
     internal Ledger Ledger => Cluster.Ledgers[0];
 

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Net;
 using System.Security.Cryptography;
 using System.Threading.Channels;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
 using FlyMQ.Metadata.Tests.Raft;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Tests;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Metadata.Tests.Nodes;
 

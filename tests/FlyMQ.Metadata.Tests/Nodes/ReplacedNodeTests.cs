@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Metadata.Tests.Nodes;
 

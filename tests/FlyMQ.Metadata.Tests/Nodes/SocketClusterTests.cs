@@ -3,11 +3,11 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
-using FlyMQ.Metadata.Raft.Voting;
 using FlyMQ.Metadata.Tests.Raft;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
+using FlyMQ.Quorum.Raft.Voting;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

@@ -2,9 +2,10 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Base.Buffers;
 using FlyMQ.Metadata.Tests.Raft;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Tests;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Metadata.Patterns;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Metadata.Tests.Patterns;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft.Log;
-using FlyMQ.Metadata.Raft.Voting;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft.Log;
+using FlyMQ.Quorum.Raft.Voting;
 using static FlyMQ.Metadata.Tests.Raft.MemoryNetwork;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

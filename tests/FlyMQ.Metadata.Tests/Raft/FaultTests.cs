@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Records;
 using static FlyMQ.Metadata.Tests.Raft.MemoryNetwork;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;

@@ -1,7 +1,7 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Raft;

@@ -1,7 +1,7 @@
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Raft;

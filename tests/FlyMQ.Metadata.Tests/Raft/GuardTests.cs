@@ -1,7 +1,7 @@
 using DotNext.Net.Cluster;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
 using static FlyMQ.Metadata.Tests.Raft.MemoryNetwork;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

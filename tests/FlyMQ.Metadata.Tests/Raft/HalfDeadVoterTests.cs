@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using static FlyMQ.Metadata.Tests.Raft.MemoryNetwork;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

@@ -1,8 +1,8 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Raft;

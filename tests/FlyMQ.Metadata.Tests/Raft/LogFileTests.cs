@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
 using FlyMQ.Simulation.Disk;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Metadata.Tests.Raft;
 

@@ -1,8 +1,8 @@
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
-using FlyMQ.Metadata.Raft.Voting;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
+using FlyMQ.Quorum.Raft.Voting;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Raft;

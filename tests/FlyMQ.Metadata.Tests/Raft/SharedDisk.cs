@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Simulation.Disk;
 
 namespace FlyMQ.Metadata.Tests.Raft;

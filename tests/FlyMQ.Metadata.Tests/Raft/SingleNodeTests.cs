@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

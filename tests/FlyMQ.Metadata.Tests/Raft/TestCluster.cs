@@ -4,10 +4,10 @@ using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft;
-using FlyMQ.Metadata.Raft.Log;
-using FlyMQ.Metadata.Raft.Voting;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft;
+using FlyMQ.Quorum.Raft.Log;
+using FlyMQ.Quorum.Raft.Voting;
 using FlyMQ.Simulation.Disk;
 
 namespace FlyMQ.Metadata.Tests.Raft;

@@ -8,7 +8,7 @@ namespace System.Threading;
 /// Stands in for .NET's lock: a monitor, which Coyote knows. Threads pause around it, for what a lock does not hold together comes apart there. A test may take a lock
 /// away by its name, to see that it is missed.
 /// </summary>
-internal sealed class Lock([CallerFilePath] string file = "", [CallerMemberName] string field = "")
+public sealed class Lock([CallerFilePath] string file = "", [CallerMemberName] string field = "")
 {
     private readonly string _name = $"{Path.GetFileNameWithoutExtension(file)}.{field}";
 

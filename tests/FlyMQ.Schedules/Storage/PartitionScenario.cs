@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Text;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Schedules.Control;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Security.Audit.Writing;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Tests;
 

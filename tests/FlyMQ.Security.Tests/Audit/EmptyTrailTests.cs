@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 

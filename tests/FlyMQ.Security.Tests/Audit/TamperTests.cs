@@ -1,5 +1,6 @@
 using System.Text;
 using CsCheck;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Security.Audit.Writing;
@@ -26,7 +27,7 @@ public sealed class TamperTests : IDisposable
             time.Advance(TimeSpan.FromDays(1));
         }
 
-        _files = [.. TrailFiles.InOrder(Files.OsFiles.Instance, _folder.Options.Folder)];
+        _files = [.. TrailFiles.InOrder(OsFiles.Instance, _folder.Options.Folder)];
         _content = _files.ToDictionary(f => f, File.ReadAllBytes);
         Assert.Equal(3, _files.Length);
         Assert.Null(_folder.Verify().Problem);
@@ -140,7 +141,7 @@ public sealed class TamperTests : IDisposable
     [Trait("long", "sizes")]
     public void An_edit_of_a_compressed_archive_is_found_unless_its_lines_are_the_same()
     {
-        new TrailArchives(Files.OsFiles.Instance, _folder.Options, TimeProvider.System).Compress();
+        new TrailArchives(OsFiles.Instance, _folder.Options, TimeProvider.System).Compress();
         var archive = Directory.GetFiles(_folder.Options.Folder, "*.gz").Order(StringComparer.Ordinal).First();
         var original = File.ReadAllBytes(archive);
         var before = _folder.Lines();

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Storage.Tests;
 using Microsoft.Extensions.Logging.Abstractions;

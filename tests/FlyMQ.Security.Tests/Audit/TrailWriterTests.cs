@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Writing;
 using FlyMQ.Storage.Tests;

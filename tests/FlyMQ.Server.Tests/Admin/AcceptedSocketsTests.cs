@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using FlyMQ.Admin.Api;
+using FlyMQ.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Admin;

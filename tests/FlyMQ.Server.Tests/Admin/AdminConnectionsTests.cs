@@ -2,8 +2,8 @@ using System.Collections;
 using System.Net;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using FlyMQ.Admin.Http;
-using FlyMQ.Broker.Administration;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Http;
 
 namespace FlyMQ.Server.Tests.Admin;
 

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Admin.Api;
-using FlyMQ.Admin.Http;
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Network;
+using FlyMQ.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Admin;

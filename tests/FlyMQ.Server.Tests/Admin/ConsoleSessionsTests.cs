@@ -1,5 +1,5 @@
 using FlyMQ.Admin.Console;
-using FlyMQ.Broker.Administration;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Server.Tests.Exporters;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Client.Admin;
-using FlyMQ.Server.Running;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Server.Tests.Options;
 

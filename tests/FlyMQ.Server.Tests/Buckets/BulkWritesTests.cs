@@ -1,4 +1,4 @@
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Base.Buffers;
 using FlyMQ.Tiering.Http;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Tiering;
 

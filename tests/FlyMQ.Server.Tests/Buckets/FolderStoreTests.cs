@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Buckets;
 using FlyMQ.Storage.Tests;
 using FlyMQ.Tiering;

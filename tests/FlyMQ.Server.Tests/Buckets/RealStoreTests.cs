@@ -1,8 +1,8 @@
 using Azure.Storage;
 using Azure.Storage.Sas;
 using FlyMQ.Hosting.Buckets;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Options;
 using FlyMQ.Server.Tests.Options;
 using FlyMQ.Tests;
 using FlyMQ.Tiering;

@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
 using FlyMQ.Server.Tests.Admin.Routes;

@@ -1,7 +1,7 @@
 using System.Text;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;

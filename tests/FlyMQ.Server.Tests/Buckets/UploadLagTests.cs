@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Text;
 using Confluent.Kafka;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Client.Admin;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Restoring;

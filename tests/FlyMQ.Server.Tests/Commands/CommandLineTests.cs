@@ -1,6 +1,5 @@
 using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Commands;
 

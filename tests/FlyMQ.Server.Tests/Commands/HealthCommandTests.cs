@@ -1,9 +1,9 @@
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Files;
 using FlyMQ.Observability.Health;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Options;
 using FlyMQ.Server.Tests.Health;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Commands;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Commands;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Observability.Otlp;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Exporters;
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Storage;

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Text;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata;
 using FlyMQ.Observability.Health;
-using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Metrics.Sections;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Partitions;

@@ -1,5 +1,6 @@
 using System.Reflection;
 using FlyMQ.Admin.Api;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Observability.Metrics;
 

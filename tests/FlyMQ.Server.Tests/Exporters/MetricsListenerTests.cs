@@ -2,9 +2,9 @@ using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Broker.Network;
 using FlyMQ.Observability.Prometheus;
-using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Exporters;

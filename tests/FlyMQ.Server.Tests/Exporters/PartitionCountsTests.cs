@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Exporters;

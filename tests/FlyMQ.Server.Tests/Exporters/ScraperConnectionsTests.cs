@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Prometheus;
 
 namespace FlyMQ.Server.Tests.Exporters;

@@ -1,12 +1,12 @@
 using System.IO.Pipelines;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Broker.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Tiers;
-using FlyMQ.Observability.Metrics;
-using FlyMQ.Observability.Metrics.Sections;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Partitions;
 using FlyMQ.Records;

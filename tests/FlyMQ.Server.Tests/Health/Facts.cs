@@ -1,5 +1,4 @@
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Health;
 
 namespace FlyMQ.Server.Tests.Health;
 

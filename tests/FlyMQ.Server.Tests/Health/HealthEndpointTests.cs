@@ -1,9 +1,10 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Network;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Options;
+using FlyMQ.Quorum.Raft;
 using FlyMQ.Storage;
-using FlyMQ.Files;
 using FlyMQ.Storage.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Health.Facts;
@@ -91,7 +92,7 @@ public sealed class HealthEndpointTests : IDisposable
         _watch.Serving(() => Serving with
         {
             Storage = new StorageProgress(appended, flushed, reason == "settler_stuck" ? 7 : Environment.TickCount64),
-            Metadata = new Metadata.Raft.MetadataProgress(expected, applied),
+            Metadata = new MetadataProgress(expected, applied),
         });
         Expect(endpoint, "/live", 503, $"{reason}: ");
     }

@@ -1,8 +1,6 @@
 using FlyMQ.Broker;
 using FlyMQ.Observability.Health;
 using FlyMQ.Observability.Metrics.Sections;
-using FlyMQ.Server.Health;
-using FlyMQ.Server.Options;
 using static FlyMQ.Server.Tests.Health.Facts;
 
 namespace FlyMQ.Server.Tests.Health;

@@ -3,9 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Health.Facts;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Hosting.Options;
 using YamlDotNet.RepresentationModel;
 using static FlyMQ.Server.Tests.Options.Loading;
 

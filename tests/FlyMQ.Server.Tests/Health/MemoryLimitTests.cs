@@ -1,4 +1,4 @@
-using FlyMQ.Files.Linux;
+using FlyMQ.Base.Linux;
 
 namespace FlyMQ.Server.Tests.Health;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Network;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Options;
-using FlyMQ.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Health.Facts;
 

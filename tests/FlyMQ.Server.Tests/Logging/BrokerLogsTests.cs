@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Logging;
-using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Tests.Logging;

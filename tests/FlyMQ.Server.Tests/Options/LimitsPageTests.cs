@@ -1,5 +1,6 @@
 using System.Globalization;
-using FlyMQ.Broker;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Partitions;
 
@@ -17,7 +18,7 @@ public sealed class LimitsPageTests
             new StateLimits(memory).Limit(new Storage.LogStoreOptions { DataDir = "" }).SmallSegments
         ),
         ("KiB of unused member ids in each of 50 partitions of `__consumer_offsets`", memory =>
-            new StateLimits(memory).Limit(new Broker.Coordinators.CoordinatorOptions()).Groups.UnusedBytes >> 10
+            new StateLimits(memory).Limit(new CoordinatorOptions()).Groups.UnusedBytes >> 10
         ),
         ("positions of groups whose lag in time is known", memory => Work(memory).LagPositions),
         ("pairs of a group and a topic with their own counters", memory =>

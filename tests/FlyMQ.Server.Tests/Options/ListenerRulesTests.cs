@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Network;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Options;

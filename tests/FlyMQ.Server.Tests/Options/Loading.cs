@@ -1,6 +1,5 @@
 using System.Text;
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Options;
 

@@ -1,10 +1,11 @@
+using FlyMQ.Broker.Network;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Observability.Health;
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
-using FlyMQ.Server.Options;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Options;

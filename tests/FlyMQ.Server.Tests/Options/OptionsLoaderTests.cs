@@ -1,5 +1,4 @@
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Options;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 using static FlyMQ.Server.Tests.Options.Loading;

@@ -1,4 +1,4 @@
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Otlp;
 using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Options;

@@ -1,5 +1,5 @@
 using FlyMQ.Hosting.Options;
-using FlyMQ.Server.Options;
+using FlyMQ.Observability.Otlp;
 
 namespace FlyMQ.Server.Tests.Options;
 

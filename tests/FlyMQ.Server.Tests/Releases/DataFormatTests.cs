@@ -1,9 +1,8 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Releases;
 

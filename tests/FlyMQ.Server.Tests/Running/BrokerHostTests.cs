@@ -1,7 +1,7 @@
 using FlyMQ.Broker.Logging;
 using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Options;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,9 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using FlyMQ.Broker.Network;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Health;
 using FlyMQ.Server.Logging;
-using FlyMQ.Server.Options;
 using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Health;
 

@@ -1,10 +1,9 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Files;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Options;
 using FlyMQ.Tests;
 using Microsoft.Extensions.Logging;

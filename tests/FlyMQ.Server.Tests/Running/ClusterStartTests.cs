@@ -1,9 +1,8 @@
 using FlyMQ.Broker.Logging;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Tests.Options;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using FlyMQ.Files.Linux;
+using FlyMQ.Base.Linux;
 
 namespace FlyMQ.Server.Tests.Running;
 

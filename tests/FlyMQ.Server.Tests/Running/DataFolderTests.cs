@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Running;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Server.Health;
-using FlyMQ.Server.Running;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Observability.Health;
 
 namespace FlyMQ.Server.Tests.Running;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Process;
 using FlyMQ.Server.Logging;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Running;
 

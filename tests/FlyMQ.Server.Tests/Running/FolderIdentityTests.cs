@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
+using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
-using FlyMQ.Server.Running;
-using FlyMQ.Files;
 
 namespace FlyMQ.Server.Tests.Running;
 

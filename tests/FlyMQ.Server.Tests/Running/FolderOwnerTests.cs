@@ -1,6 +1,6 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Files;
 using FlyMQ.Compatibility.Processes;
-using FlyMQ.Files;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,6 +1,6 @@
-using FlyMQ.Files;
-using FlyMQ.Hosting.Running;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
+using FlyMQ.Replication.Local;
 using FlyMQ.Storage.Tests;
 
 namespace FlyMQ.Server.Tests.Running;

@@ -1,11 +1,11 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Topics;
-using FlyMQ.Server.Running;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Tests.Admin.Routes;
 using KafkaClient = FlyMQ.Broker.Tests.Running.Client;
 

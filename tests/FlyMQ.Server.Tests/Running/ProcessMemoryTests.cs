@@ -1,4 +1,4 @@
-using FlyMQ.Files.Linux;
+using FlyMQ.Base.Linux;
 using FlyMQ.Observability.Process;
 
 namespace FlyMQ.Server.Tests.Running;

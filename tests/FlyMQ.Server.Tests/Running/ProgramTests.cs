@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests.Running;
 

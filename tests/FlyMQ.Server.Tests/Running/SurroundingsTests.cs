@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
@@ -11,7 +12,6 @@ using FlyMQ.Observability.Health;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging;
 using Connection = FlyMQ.Broker.Tests.Running.Client;
 
@@ -94,7 +94,7 @@ public sealed class SurroundingsTests : IDisposable
     [Fact, Trait("needs", "linux")]
     public async Task Deleting_records_past_a_lost_kept_file_revives_the_partition()
     {
-        Assert.SkipUnless(Files.OsFiles.Instance.CanFreeRanges(_folder.Path), "Batches are kept only on ext4 and XFS.");
+        Assert.SkipUnless(OsFiles.Instance.CanFreeRanges(_folder.Path), "Batches are kept only on ext4 and XFS.");
         (string, string)[] keys =
         [
             ("storage.write_once_bytes_per_second", "0"),

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Hosting.Running;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Running;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Security.Audit.Writing;

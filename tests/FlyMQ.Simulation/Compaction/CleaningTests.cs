@@ -1,3 +1,4 @@
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
@@ -211,7 +212,7 @@ public sealed class CleaningTests
         log.Write("a=1 b=1", "a=2", "|", "z=0");
         log.Store.CheckpointOnce();
         const string Path = "/data/topics/orders-0/00000000000000000000.log";
-        using (var file = log.Disk.Open(Path, Files.FileOpenMode.Existing, default))
+        using (var file = log.Disk.Open(Path, FileOpenMode.Existing, default))
         {
             file.Write("c"u8, RecordBatchHeader.Size + 5);
         }
@@ -238,9 +239,9 @@ public sealed class CleaningTests
         }
 
         const string Path = "/data/topics/orders-0/00000000000000000000.log";
-        var whole = Files.AtomicFile.Read(log.Disk, Path);
+        var whole = AtomicFile.Read(log.Disk, Path);
         var left = whole.Length - Entry.Batch("b=1", log.NowMs).Length;
-        Files.AtomicFile.Write(log.Disk, Path, whole.AsSpan(0, left));
+        AtomicFile.Write(log.Disk, Path, whole.AsSpan(0, left));
         for (var start = 0; start < 2; start++)
         {
             log.Restart();
@@ -252,7 +253,7 @@ public sealed class CleaningTests
             log.Store.CheckpointOnce();
         }
 
-        Files.AtomicFile.Write(log.Disk, Path, whole);
+        AtomicFile.Write(log.Disk, Path, whole);
         log.Restart();
         Assert.Null(log.Log.FenceReason);
         Assert.Equal("a=2 b=1 z=0", log.Text);

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Simulation.Storage;

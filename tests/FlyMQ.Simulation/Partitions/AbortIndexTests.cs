@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;

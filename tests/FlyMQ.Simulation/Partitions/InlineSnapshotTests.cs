@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;

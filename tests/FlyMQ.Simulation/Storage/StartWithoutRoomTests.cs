@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;

@@ -1,6 +1,6 @@
 using System.Text;
-using FlyMQ.Files;
-using FlyMQ.Files.Portable;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Portable;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
 using Microsoft.Extensions.Logging.Abstractions;

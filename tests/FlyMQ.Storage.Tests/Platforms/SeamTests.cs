@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Files;
-using FlyMQ.Files.Linux;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Files;
+using FlyMQ.Base.Linux;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Storage.Tests.Platforms;
 
@@ -24,19 +24,19 @@ public sealed partial class SeamTests
             .Where(path => path.Split('/')[1] is not ("bin" or "obj"))
             .ToList();
 
-        Assert.Contains("FlyMQ.Files/Linux/LibC.cs", paths);
+        Assert.Contains("FlyMQ.Base/Linux/LibC.cs", paths);
         Assert.Empty(paths.SelectMany(path => Violations(path, File.ReadAllText(Path.Combine(sources, path)))));
     }
 
     [Theory]
     [InlineData("FlyMQ.Cli/A.cs", "[LibraryImport(\"libc\")]", "LibraryImport")]
     [InlineData("FlyMQ.Broker/A.cs", "socket.SetRawSocketOption(6, 3, on);", "RawSocketOption")]
-    [InlineData("FlyMQ.Broker/A.cs", "using FlyMQ.Files.Linux;", "Files.Linux")]
+    [InlineData("FlyMQ.Broker/A.cs", "using FlyMQ.Base.Linux;", "Base.Linux")]
     [InlineData("FlyMQ.Hosting/A.cs", "File.GetUnixFileMode(path);", "GetUnixFileMode")]
-    [InlineData("FlyMQ.Files/Portable/A.cs", "File.ReadAllText(\"/proc/meminfo\");", "\"/proc")]
-    [InlineData("FlyMQ.Files/Platforms/A.cs", "[DllImport(\"libc\")]", "DllImport")]
-    [InlineData("FlyMQ.Files/Platforms/A.cs", "File.GetUnixFileMode(path);", null)]
-    [InlineData("FlyMQ.Files/Linux/A.cs", "[LibraryImport(\"libc\")]", null)]
+    [InlineData("FlyMQ.Base/Portable/A.cs", "File.ReadAllText(\"/proc/meminfo\");", "\"/proc")]
+    [InlineData("FlyMQ.Base/Platforms/A.cs", "[DllImport(\"libc\")]", "DllImport")]
+    [InlineData("FlyMQ.Base/Platforms/A.cs", "File.GetUnixFileMode(path);", null)]
+    [InlineData("FlyMQ.Base/Linux/A.cs", "[LibraryImport(\"libc\")]", null)]
     public void A_call_in_the_wrong_place_is_found(string path, string text, string? found) =>
         Assert.Equal(found is null ? [] : [$"{path}: {found}"], Violations(path, text));
 
@@ -56,8 +56,8 @@ public sealed partial class SeamTests
     {
         var found = Path.GetDirectoryName(path) switch
         {
-            "FlyMQ.Files/Linux" => [],
-            "FlyMQ.Files/Platforms" => OfLinux().Matches(text),
+            "FlyMQ.Base/Linux" => [],
+            "FlyMQ.Base/Platforms" => OfLinux().Matches(text),
             _ => OfLinux().Matches(text).Concat(OfSeam().Matches(text)),
         };
         return [.. found.Select(match => $"{path}: {match.Value}")];
@@ -69,7 +69,7 @@ public sealed partial class SeamTests
     private static partial Regex OfLinux();
 
     [GeneratedRegex(
-        @"\bFiles\.Linux\b|[GS]etUnixFileMode|UnixCreateMode|OperatingSystem\.IsLinux|OSPlatform|new SafeFileHandle\("
+        @"\bBase\.Linux\b|[GS]etUnixFileMode|UnixCreateMode|OperatingSystem\.IsLinux|OSPlatform|new SafeFileHandle\("
     )]
     private static partial Regex OfSeam();
 }

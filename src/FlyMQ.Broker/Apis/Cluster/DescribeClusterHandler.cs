@@ -1,11 +1,10 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Replication.Local;
 
 namespace FlyMQ.Broker.Apis.Cluster;
 

@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Partitions;
@@ -58,11 +58,11 @@ internal sealed class DescribeLogDirsHandler(PartitionSet partitions, DataFolder
 }
 
 /// <summary>The data folder, with the total and free space of its file system.</summary>
-internal sealed record DataFolderSpace(string Folder)
+public sealed record DataFolderSpace(string Folder)
 {
     public (long TotalBytes, long UsableBytes) Measure()
     {
-        var drive = Files.DiskSpace.Of(Folder);
+        var drive = DiskSpace.Of(Folder);
         return (drive.TotalBytes, drive.FreeBytes);
     }
 }

@@ -1,8 +1,6 @@
 using System.Net;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

@@ -1,14 +1,12 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Records;
+using FlyMQ.Replication.Local;
 using PartitionResult = FlyMQ.Protocol.Messages.Cluster.ElectLeadersResponse.PartitionResult;
 
 namespace FlyMQ.Broker.Apis.Cluster;

@@ -1,12 +1,12 @@
 using FlyMQ.Broker.Apis.Topics;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Replication.Local;
 using MetadataResponseTopic = FlyMQ.Protocol.Messages.Cluster.MetadataResponse.MetadataResponseTopic;
 
 namespace FlyMQ.Broker.Apis.Cluster;

@@ -1,13 +1,12 @@
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Broker.Apis.Cluster;

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
@@ -11,6 +10,7 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
+using FlyMQ.Replication.Local;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Apis.Configs;
@@ -117,7 +117,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
                 continue;
             }
 
-            change = Mirroring.MirroredGroupKeys.Keeping(DeadLetterRights.WithUser(change, image, configs, context.Client), image);
+            change = MirroredGroupKeys.Keeping(DeadLetterRights.WithUser(change, image, configs, context.Client), image);
             if (change.Resource.Type == ConfigResourceType.BrokerLogger)
             {
                 ofLoggers.Add(new Accepted(i, change));
@@ -152,7 +152,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             Entries =
             [
                 .. change.Entries
-                    .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || (e.Key is not (ShareConfigs.DeadLetterUser or Mirroring.MirroredGroupKeys.Key) && image.ConfigsOf(change.Resource).ContainsKey(e.Key)))
+                    .Where(e => e.Operation != ConfigOperation.Delete || table.Find(e.Key) is not null || (e.Key is not (ShareConfigs.DeadLetterUser or MirroredGroupKeys.Key) && image.ConfigsOf(change.Resource).ContainsKey(e.Key)))
                     .Select(e => e switch
                     {
                         { Operation: ConfigOperation.Set, Value: { } value } => e with { Value = table.Canonical(e.Key, value) },
@@ -244,7 +244,7 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
             ?? GroupConfigs.LimitProblem(resource.Type, after, changed, key => configs.BrokerInt(image, key))
             ?? (resource.Type == ConfigResourceType.Topic && image.TopicOrNull(resource.Name) is { } topic
                 ? InternalTopics.Problem(resource.Name, after, image.ConfigsOf(resource), topic.Partitions[0].Target.Length)
-                    ?? Mirroring.MirroredConfigs.Problem(topic, after)
+                    ?? MirroredConfigs.Problem(topic, after)
                     ?? TieringConfigs.Problem(configs, image, topic with { Configs = after }, topic.Configs, HasBucket)
                 : null);
         return problem is null ? (error, message) : (WrongValue(resource.Type), problem);

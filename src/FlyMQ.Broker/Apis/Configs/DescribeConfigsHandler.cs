@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Configs;

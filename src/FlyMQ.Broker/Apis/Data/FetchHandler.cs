@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Fetching;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

@@ -1,6 +1,7 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;

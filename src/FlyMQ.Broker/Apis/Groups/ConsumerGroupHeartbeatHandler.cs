@@ -1,11 +1,10 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Base.Text;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Coordination.Groups.Consumer;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Metadata.Patterns;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using static FlyMQ.Coordination.Groups.Consumer.MemberHeartbeat;

@@ -1,7 +1,5 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;

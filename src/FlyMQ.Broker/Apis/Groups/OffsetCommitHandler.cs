@@ -1,7 +1,6 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Network;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Coordination.Offsets;

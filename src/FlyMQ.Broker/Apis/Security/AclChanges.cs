@@ -1,5 +1,5 @@
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
@@ -11,7 +11,7 @@ using FlyMQ.Security.Audit;
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>The part that both ways of changing access rules share: the change is in the metadata log and in the audit trail before it is answered.</summary>
-internal sealed class AclChanges(AuditedChanges changes)
+public sealed class AclChanges(AuditedChanges changes)
 {
     private const string Any = "<any>";
 

@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
@@ -9,7 +9,7 @@ using AclCreation = FlyMQ.Protocol.Messages.Security.CreateAclsRequest.AclCreati
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>Access rules and filters in the form of requests, and what is wrong with them.</summary>
-internal static class AclMapping
+public static class AclMapping
 {
     private const sbyte Unknown = 0;
 

@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;

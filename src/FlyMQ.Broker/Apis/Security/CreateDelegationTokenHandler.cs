@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol.Messages.Security;
 
 namespace FlyMQ.Broker.Apis.Security;

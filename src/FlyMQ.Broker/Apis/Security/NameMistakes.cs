@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Quotas;
@@ -17,7 +16,7 @@ namespace FlyMQ.Broker.Apis.Security;
 /// denial denies nothing. Each method returns the mistake with what was probably meant, or null. Pure.
 /// </summary>
 /// <remarks>Only what is set is judged. What is stored can always be listed and deleted.</remarks>
-internal static partial class NameMistakes
+public static partial class NameMistakes
 {
     private const string UserPrefix = Principal.UserType + ":";
 

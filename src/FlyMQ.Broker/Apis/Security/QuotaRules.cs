@@ -4,7 +4,7 @@ using FlyMQ.Metadata.Quotas;
 namespace FlyMQ.Broker.Apis.Security;
 
 /// <summary>The quotas that can be set, for whom, and with which values. The messages are about as Kafka's.</summary>
-internal static class QuotaRules
+public static class QuotaRules
 {
     /// <summary>The largest whole number that a double holds exactly. Nobody needs more bytes in a second.</summary>
     private const double MaxBytes = 1L << 53;

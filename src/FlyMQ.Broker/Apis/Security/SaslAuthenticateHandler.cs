@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 

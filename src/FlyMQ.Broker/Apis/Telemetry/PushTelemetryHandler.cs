@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.ClientMetrics;
+using FlyMQ.Broker.Requests;
+using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol.Messages.Telemetry;
 

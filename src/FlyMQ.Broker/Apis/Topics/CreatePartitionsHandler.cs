@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using FlyMQ.Broker.Auditing;
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
@@ -11,6 +9,7 @@ using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.Replication.Local;
 using FlyMQ.Security.Audit;
 using CreatePartitionsTopic = FlyMQ.Protocol.Messages.Topics.CreatePartitionsRequest.CreatePartitionsTopic;
 using TopicResult = FlyMQ.Protocol.Messages.Topics.CreatePartitionsResponse.CreatePartitionsTopicResult;

@@ -1,10 +1,10 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Groups;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Transactions;
+using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Transactions;

@@ -1,7 +1,5 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata;

@@ -1,6 +1,5 @@
-using FlyMQ.Broker.Authorization;
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Transactions;

@@ -1,11 +1,9 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Limits;
+using FlyMQ.Base.Text;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata.Acls;
-using FlyMQ.Metadata.Patterns;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Transactions;
 

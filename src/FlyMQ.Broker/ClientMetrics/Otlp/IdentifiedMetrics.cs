@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.ClientMetrics.Otlp;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.Requests;
 
 namespace FlyMQ.Broker.ClientMetrics.Otlp;
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Broker.ClientMetrics.Otlp;
 /// The fields of one message of protocol buffers, one after the other. A message within it is another reader over <see cref="Bytes"/>, so that depth is bounded by
 /// who reads. Bytes come from strangers: what is malformed ends the reading and sets <see cref="IsMalformed"/>.
 /// </summary>
-internal ref struct ProtobufReader(ReadOnlySpan<byte> message)
+public ref struct ProtobufReader(ReadOnlySpan<byte> message)
 {
     private const int MaxVarintBytes = 10;
     private ReadOnlySpan<byte> _rest = message;

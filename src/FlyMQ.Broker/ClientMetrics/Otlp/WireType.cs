@@ -1,7 +1,7 @@
 namespace FlyMQ.Broker.ClientMetrics.Otlp;
 
 /// <summary>How protocol buffers write a field's value. Groups (3 and 4) are no part of OTLP.</summary>
-internal enum WireType
+public enum WireType
 {
     Varint = 0,
     Fixed64 = 1,

@@ -3,13 +3,13 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Files.Platforms;
+using FlyMQ.Base.Platforms;
 
 namespace FlyMQ.Broker.Network.Tls;
 
 /// <summary>Reads certificates and their keys from PEM files.</summary>
 /// <remarks>Each method throws an <see cref="InvalidDataException"/> that names the file and the cause.</remarks>
-internal static class CertificateFiles
+public static class CertificateFiles
 {
     /// <summary>Reads a certificate with its key, and the issuers that are sent with it.</summary>
     /// <param name="password">Null if the key is not encrypted.</param>

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace FlyMQ.Broker.Network.Tls;
 
 /// <summary>The hosts that a server's certificate is for, as clients check them.</summary>
-internal sealed class CertificateNames(X509Certificate2 certificate)
+public sealed class CertificateNames(X509Certificate2 certificate)
 {
     /// <summary>The host names, wildcards included. A certificate without alternative names has its common name.</summary>
     public IReadOnlyList<string> Hosts =>

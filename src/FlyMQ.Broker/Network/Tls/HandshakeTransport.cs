@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 
 namespace FlyMQ.Broker.Network.Tls;

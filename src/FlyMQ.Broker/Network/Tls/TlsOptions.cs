@@ -1,6 +1,6 @@
 using FlyMQ.Security.Certificates;
 
-namespace FlyMQ.Broker.Network;
+namespace FlyMQ.Broker.Network.Tls;
 
 /// <summary>Certificates and their rules (configuration section <c>security.tls</c>).</summary>
 public sealed record TlsOptions
@@ -20,7 +20,7 @@ public sealed record TlsOptions
     public bool TrustMachineAuthorities { get; init; }
 
     /// <summary>Clients get in with a certificate of any authority of the machine, and nobody has asked for that.</summary>
-    internal bool AcceptsForeignCertificates => ClientCertificates != ClientCertificates.None && ClientAuthoritiesFile is null && !TrustMachineAuthorities;
+    public bool AcceptsForeignCertificates => ClientCertificates != ClientCertificates.None && ClientAuthoritiesFile is null && !TrustMachineAuthorities;
 
     /// <summary>Whether a client of an SSL listener has to show a certificate. A SASL_SSL listener asks for a password instead.</summary>
     public ClientCertificates ClientCertificates { get; init; }

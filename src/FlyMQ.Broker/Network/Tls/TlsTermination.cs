@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Security.Users;
 using Microsoft.AspNetCore.Connections;

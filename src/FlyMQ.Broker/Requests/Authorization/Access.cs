@@ -2,7 +2,7 @@ namespace FlyMQ.Broker.Requests.Authorization;
 
 /// <summary>The answer to a client that asks for access. It reads as true when the operation is granted.</summary>
 /// <param name="Operations">Every operation that the client may do to the resource, one bit each (KIP-430).</param>
-internal readonly record struct Access(bool IsGranted, int Operations)
+public readonly record struct Access(bool IsGranted, int Operations)
 {
     /// <summary>The protocol's value for "not asked for".</summary>
     public const int NotAsked = int.MinValue;

@@ -1,5 +1,3 @@
-using FlyMQ.Broker.Authorization;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Metadata.Acls;
 
 namespace FlyMQ.Broker.Requests.Authorization;
@@ -7,7 +5,7 @@ namespace FlyMQ.Broker.Requests.Authorization;
 /// <summary>
 /// The questions that handlers ask about their client. Not for use after the next request of the connection has started, nor by several threads: not within a group's shard.
 /// </summary>
-internal static class AccessChecks
+public static class AccessChecks
 {
     extension(RequestContext context)
     {

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
@@ -11,7 +10,7 @@ namespace FlyMQ.Broker.Requests.Authorization;
 /// </summary>
 /// <param name="authorizer">Null when everybody may do everything.</param>
 /// <param name="audit">Told who did what.</param>
-internal sealed class AccessControl(Authorizer? authorizer, IAuditTrail audit)
+public sealed class AccessControl(Authorizer? authorizer, IAuditTrail audit)
 {
     /// <summary>Allows everything, and audits nothing.</summary>
     public static readonly AccessControl AllowAll = new(authorizer: null, NoAuditTrail.Instance);

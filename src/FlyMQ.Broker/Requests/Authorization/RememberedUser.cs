@@ -1,12 +1,11 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 
 namespace FlyMQ.Broker.Requests.Authorization;
 
 /// <summary>All that access rules know of a client. The broker keeps it to act for that client after its request.</summary>
-internal sealed record RememberedUser(Principal Principal, IPAddress Address, bool MayBeSuperUser)
+public sealed record RememberedUser(Principal Principal, IPAddress Address, bool MayBeSuperUser)
 {
     private const string UnknownAddress = "?",
         Trusted = "trusted",

@@ -1,8 +1,7 @@
-using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security.Acls;
 
-namespace FlyMQ.Broker.Authorization;
+namespace FlyMQ.Broker.Requests.Authorization;
 
 /// <summary>
 /// The operations and resources that an API asks for. Every handler has to declare them, and can ask for nothing else. The table test has a row for each of them.

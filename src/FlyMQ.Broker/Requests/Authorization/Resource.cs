@@ -3,7 +3,7 @@ using FlyMQ.Metadata.Acls;
 namespace FlyMQ.Broker.Requests.Authorization;
 
 /// <summary>Something that clients need a right to.</summary>
-internal readonly record struct Resource(AclResourceType Type, string Name)
+public readonly record struct Resource(AclResourceType Type, string Name)
 {
     /// <summary>Kafka's name of the only cluster there is.</summary>
     public const string ClusterName = "kafka-cluster";

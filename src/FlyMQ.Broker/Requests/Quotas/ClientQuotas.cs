@@ -1,6 +1,4 @@
 using System.Net;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
@@ -14,7 +12,7 @@ namespace FlyMQ.Broker.Requests.Quotas;
 /// Holds clients to their quotas, as Kafka does: a client that was too fast is answered at once, and has to pause before its next request. Without any quota this looks at one field.
 /// Thread-safe.
 /// </summary>
-internal sealed class ClientQuotas
+public sealed class ClientQuotas
 {
     /// <summary>Nobody has a quota.</summary>
     public static readonly ClientQuotas None = new(() => ClusterImage.Empty, new QuotaWindows(), TimeProvider.System);

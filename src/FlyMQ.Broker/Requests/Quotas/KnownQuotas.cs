@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Security;
 
 namespace FlyMQ.Broker.Requests.Quotas;

@@ -1,5 +1,3 @@
-using FlyMQ.Broker.Quotas;
-
 namespace FlyMQ.Broker.Requests.Quotas;
 
 /// <summary>

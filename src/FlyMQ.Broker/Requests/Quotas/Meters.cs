@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Broker.Requests.Quotas;

@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Quotas;
+namespace FlyMQ.Broker.Requests.Quotas;
 
 /// <summary>The things that quotas limit.</summary>
 public enum QuotaKind

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using FlyMQ.Broker.Quotas;
 using FlyMQ.Metadata.Quotas;
 
 namespace FlyMQ.Broker.Requests.Quotas;

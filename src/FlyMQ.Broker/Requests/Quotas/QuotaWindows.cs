@@ -1,4 +1,4 @@
-namespace FlyMQ.Broker.Quotas;
+namespace FlyMQ.Broker.Requests.Quotas;
 
 /// <summary>The time that quotas look back on: so many windows, the current one included.</summary>
 public sealed record QuotaWindows

@@ -1,5 +1,3 @@
-using FlyMQ.Broker.Quotas;
-
 namespace FlyMQ.Broker.Requests.Quotas;
 
 /// <summary>What a client may still create or delete, as Kafka counts it (KIP-599): as much as the quota allows in all windows, refilled all the time. Not thread-safe.</summary>

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Files;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Cli.Mirrors.Settings;
 

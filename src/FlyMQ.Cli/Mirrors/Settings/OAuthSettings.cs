@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 
 namespace FlyMQ.Cli.Mirrors.Settings;
 

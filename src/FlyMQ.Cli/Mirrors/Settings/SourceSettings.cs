@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Client.Brokers;
 
 namespace FlyMQ.Cli.Mirrors.Settings;

@@ -1,4 +1,5 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Text;
 
 namespace FlyMQ.Cli.Mirrors.Settings;
 
@@ -99,7 +100,7 @@ internal static class TlsSettings
             .GetFiles(path)
             .Where(name => Path.GetExtension(name) is ".pem" or ".crt" or ".cer" or ['.', >= '0' and <= '9'])
             .Order(StringComparer.Ordinal)
-            .Select(name => Files.WrittenText.Decode(ClientProperties.BytesOf(name)));
+            .Select(name => WrittenText.Decode(ClientProperties.BytesOf(name)));
         return Guarded(file, property, () => PemBlocks.Read(string.Join('\n', texts), passwords));
     }
 

@@ -5,7 +5,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>One classic group. Touched by its shard's owner only.</summary>
-internal sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, MemoryAccount assignmentMemory) : Group(id, countersOf, assignmentMemory)
+public sealed class ClassicGroup(string id, Func<string, GroupCounters> countersOf, MemoryAccount assignmentMemory) : Group(id, countersOf, assignmentMemory)
 {
     /// <summary>How many members offer each protocol.</summary>
     private readonly Dictionary<string, int> _offers = new(StringComparer.Ordinal);

@@ -3,7 +3,7 @@ using FlyMQ.Protocol.Messages.Groups;
 namespace FlyMQ.Coordination.Groups.Classic;
 
 /// <summary>A member of a classic group. What it waits for and its deadlines are soft: they are lost with the shard, and the client asks again.</summary>
-internal sealed class Member
+public sealed class Member
 {
     /// <summary>The memory of a member, and that of a protocol it offers, without what they say. The group counts each protocol, too.</summary>
     private const int OverheadBytes = 500, ProtocolOverheadBytes = 100;

@@ -3,7 +3,7 @@ namespace FlyMQ.Coordination.Groups.Classic;
 /// <summary>
 /// The sums over all members of a group. Each member counts itself, so that no request looks through all of them: a client can fill a group with tens of thousands.
 /// </summary>
-internal sealed class MemberTotals
+public sealed class MemberTotals
 {
     /// <summary>Members that wait for the end of a join.</summary>
     public int Joining { get; set; }

@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// Touched by its shard's owner only.
 /// </summary>
 /// <param name="optionsOf">Gives the settings that hold for a group now.</param>
-internal sealed class ConsumerGroup(
+public sealed class ConsumerGroup(
     string id,
     Func<string, ConsumerGroupOptions> optionsOf,
     ITopicLookup topics,

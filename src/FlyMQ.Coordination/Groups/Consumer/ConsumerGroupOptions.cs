@@ -3,7 +3,7 @@ using FlyMQ.Coordination.Groups.Consumer.Assignors;
 namespace FlyMQ.Coordination.Groups.Consumer;
 
 /// <summary>The settings of consumer groups (KIP-848). A group's own keys replace the three times.</summary>
-internal sealed record ConsumerGroupOptions
+public sealed record ConsumerGroupOptions
 {
     /// <summary>Kafka has 5 s. A new member waits this long for the owners of its partitions to hear of it.</summary>
     public int HeartbeatIntervalMs { get; init; } = 500;
@@ -35,7 +35,7 @@ internal sealed record ConsumerGroupOptions
 
 /// <summary>The directions in which a group with members may change its protocol.</summary>
 [Flags]
-internal enum MigrationPolicy
+public enum MigrationPolicy
 {
     Disabled = 0,
 

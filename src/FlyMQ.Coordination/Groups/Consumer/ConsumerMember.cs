@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// The stored part of a consumer group's member: its three records. Immutable. A load may find the records in any
 /// order, so each may be missing.
 /// </summary>
-internal sealed record ConsumerMember(string Id)
+public sealed record ConsumerMember(string Id)
 {
     private static readonly ConsumerGroupMemberMetadataValue NoMetadata = new();
 

@@ -6,7 +6,7 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// <summary>A member's epoch and the partitions that it holds, each with the epoch in which it got it. Immutable.</summary>
 /// <param name="PreviousEpoch">The epoch that the member has if it missed the answers since.</param>
 /// <param name="Revoking">Partitions that it has to give up. Nobody else gets them until it has.</param>
-internal sealed record CurrentAssignment(
+public sealed record CurrentAssignment(
     int Epoch,
     int PreviousEpoch,
     MemberState State,
@@ -41,7 +41,7 @@ internal sealed record CurrentAssignment(
 }
 
 /// <summary>The numbers are those of Kafka's records.</summary>
-internal enum MemberState
+public enum MemberState
 {
     /// <summary>The member has the target of its epoch.</summary>
     Stable = 0,

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Coordination.Groups.Consumer;
 
 /// <summary>A ConsumerGroupHeartbeat request, with what its handler knows beside it.</summary>
-internal sealed record MemberHeartbeat(ConsumerGroupHeartbeatRequest Request, string ClientId, string ClientHost)
+public sealed record MemberHeartbeat(ConsumerGroupHeartbeatRequest Request, string ClientId, string ClientHost)
 {
     private const int JoinEpoch = 0,
         LeaveEpoch = -1;
@@ -69,17 +69,17 @@ internal sealed record MemberHeartbeat(ConsumerGroupHeartbeatRequest Request, st
 /// <summary>A pattern matches the same topics for a client as long as this stays the same.</summary>
 /// <param name="Topics">The <see cref="ITopicLookup.Version"/>.</param>
 /// <param name="AccessRules">Stands for the access rules; null without any.</param>
-internal readonly record struct PatternBasis(long Topics, object? AccessRules);
+public readonly record struct PatternBasis(long Topics, object? AccessRules);
 
 /// <param name="Topics">The topics that the pattern matches and the client may describe, in order.</param>
 /// <param name="MetadataVersion">The version of the metadata in which they were looked for.</param>
-internal sealed record PatternMatches(string Pattern, List<string> Topics, long MetadataVersion);
+public sealed record PatternMatches(string Pattern, List<string> Topics, long MetadataVersion);
 
 /// <summary>The outcome of a look at a heartbeat that stores nothing.</summary>
 /// <param name="Answer">Null if the heartbeat needs a decision that may append.</param>
 /// <param name="Pattern">Set if that decision wants <see cref="MemberHeartbeat.Matches"/> for this pattern.</param>
 /// <param name="Topics">The topics that a known member subscribes to by name.</param>
-internal readonly record struct HeartbeatLook(
+public readonly record struct HeartbeatLook(
     ConsumerGroupHeartbeatResponse? Answer,
     string? Pattern = null,
     List<string>? Topics = null

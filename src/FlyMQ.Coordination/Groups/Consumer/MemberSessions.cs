@@ -3,7 +3,7 @@ using FlyMQ.Protocol;
 namespace FlyMQ.Coordination.Groups.Consumer;
 
 /// <summary>The deadlines of a group's members. They are lost with the shard, and begin again at a load.</summary>
-internal sealed class MemberSessions
+public sealed class MemberSessions
 {
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
 
@@ -46,7 +46,7 @@ internal sealed class MemberSessions
     public void ShrinkTable() => _sessions.ShrinkIfSparse();
 
     /// <param name="joinedMs">When the member joined, or when the shard loaded it.</param>
-    internal sealed class Session(long joinedMs)
+    public sealed class Session(long joinedMs)
     {
         private CommitTimes _commits;
 

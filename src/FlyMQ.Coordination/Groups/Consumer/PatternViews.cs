@@ -5,14 +5,14 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// <summary>What the members of one user make of a pattern.</summary>
 /// <param name="Basis">The state for which they have looked; null if they have to look again.</param>
 /// <param name="Hidden">The pattern's stored topics that only other members may describe, in order.</param>
-internal sealed record PatternView(string Pattern, string User, PatternBasis? Basis, IReadOnlyList<string> Hidden);
+public sealed record PatternView(string Pattern, string User, PatternBasis? Basis, IReadOnlyList<string> Hidden);
 
 /// <summary>
 /// Knows which topics of a consumer group's patterns each member may describe. The stored topics of a pattern are those
 /// that any of its members may. Nothing here is stored: after a load, each member's first heartbeat brings its user.
 /// Touched by the shard's owner only.
 /// </summary>
-internal sealed class PatternViews(StoredGroup stored)
+public sealed class PatternViews(StoredGroup stored)
 {
     private readonly Dictionary<(string Pattern, string User), PatternView> _views = [];
     private readonly Dictionary<string, string> _users = new(StringComparer.Ordinal);

@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Groups.Consumer;
 /// The last record of each key of a consumer group, and the sums that follow from them. The records may come in any
 /// order, because a compaction copies them between newer ones. Touched by the shard's owner only.
 /// </summary>
-internal sealed class StoredGroup(string id)
+public sealed class StoredGroup(string id)
 {
     /// <summary>The memory of a group with its tables, of a member with its session, and of a text in a list and a table.</summary>
     private const int GroupBytes = 4000,

@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>Finds what outlasts a reset or a restore of a share group: the jobs that it has given up. Pure.</summary>
-internal static class DeadPages
+public static class DeadPages
 {
     /// <summary>A page's dead and dying jobs below an offset. Those from there on are delivered again.</summary>
     /// <returns>Null if there are none.</returns>

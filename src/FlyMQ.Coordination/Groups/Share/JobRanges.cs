@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>Cuts the stored state of a share group into ranges of offsets, which a mirror copies one by one. Pure.</summary>
-internal static class JobRanges
+public static class JobRanges
 {
     /// <summary>A range ends with the cold page's offsets in which it reaches this size.</summary>
     public const int RangeBytes = 256 << 10;

@@ -15,7 +15,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 /// only moves back to <paramref name="From"/> if it is beyond <paramref name="NextOffset"/>.
 /// </param>
 /// <param name="Start">Without jobs: where a group begins that has no position.</param>
-internal sealed record MirroredShare(
+public sealed record MirroredShare(
     string Topic,
     Guid TopicId,
     int Partition,
@@ -31,7 +31,7 @@ internal sealed record MirroredShare(
 /// at the source, also between two ranges and after a crash. So a job may run again, and is never skipped.
 /// </summary>
 /// <param name="memory">Of offsets.</param>
-internal sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<long> newStateEpoch)
+public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<long> newStateEpoch)
 {
     /// <summary>The stamp of a copied position that any reading may replace.</summary>
     public const long OldestReading = 1;

@@ -4,7 +4,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 /// <param name="Own">Those whose partitions count on it.</param>
 /// <param name="Helped">One more, whose own members do not keep up.</param>
 /// <param name="IsNarrowed">True if some of its own leaders are withheld for now.</param>
-internal sealed record Seat(IReadOnlyList<int> Own, int? Helped = null, bool IsNarrowed = false)
+public sealed record Seat(IReadOnlyList<int> Own, int? Helped = null, bool IsNarrowed = false)
 {
     public static Seat None { get; } = new([]);
 

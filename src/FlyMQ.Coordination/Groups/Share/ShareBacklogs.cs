@@ -4,7 +4,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>A leader's answer to a survey, for one partition.</summary>
 /// <param name="Held">The records that the group's members have locked.</param>
-internal readonly record struct SurveyedLog(long Start, long HighWatermark, int Held);
+public readonly record struct SurveyedLog(long Start, long HighWatermark, int Held);
 
 /// <summary>
 /// The work that one share group has at each leader. The shard knows what is finished, and surveys tell it the rest.

@@ -9,7 +9,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 /// One share group (KIP-932): what its records say, and what only this process knows. Touched by its shard's owner only.
 /// </summary>
 /// <param name="optionsOf">Gives the settings that hold for a group now.</param>
-internal sealed class ShareGroup(
+public sealed class ShareGroup(
     string id,
     Func<string, ShareGroupOptions> optionsOf,
     ITopicLookup topics,
@@ -256,7 +256,7 @@ internal sealed class ShareGroup(
 }
 
 /// <summary>A member of a share group. Its epochs are not stored, and are 0 until its first heartbeat here.</summary>
-internal sealed class ShareMember(ShareMemberRecord record)
+public sealed class ShareMember(ShareMemberRecord record)
 {
     public ShareMemberRecord Record => record;
 

@@ -1,7 +1,7 @@
 namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>The broker's settings of share groups (KIP-932).</summary>
-internal sealed record ShareGroupOptions
+public sealed record ShareGroupOptions
 {
     public LimitedSetting HeartbeatIntervalMs { get; init; } = new(5000, Min: 5000, Max: 15_000);
 
@@ -20,4 +20,4 @@ internal sealed record ShareGroupOptions
 }
 
 /// <summary>A setting that a group may replace with a value of its own, within limits.</summary>
-internal readonly record struct LimitedSetting(int Value, int Min, int Max);
+public readonly record struct LimitedSetting(int Value, int Min, int Max);

@@ -7,7 +7,7 @@ using static FlyMQ.Protocol.Messages.ShareGroups.ShareGroupHeartbeatResponse;
 namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>A ShareGroupHeartbeat request, with what its handler knows beside it.</summary>
-internal sealed record ShareHeartbeat(ShareGroupHeartbeatRequest Request, string ClientId, string ClientHost)
+public sealed record ShareHeartbeat(ShareGroupHeartbeatRequest Request, string ClientId, string ClientHost)
 {
     /// <summary>The longest member id, as in Kafka: a UUID with its hyphens.</summary>
     public const int LongestMemberId = 36;
@@ -39,7 +39,7 @@ internal sealed record ShareHeartbeat(ShareGroupHeartbeatRequest Request, string
 
 /// <summary>Decides who is a member of a share group. The group's epoch rises when members or their topics change.</summary>
 /// <param name="memory">Of members.</param>
-internal sealed class ShareHeartbeats(MemoryAccount memory, MemberChanges changes)
+public sealed class ShareHeartbeats(MemoryAccount memory, MemberChanges changes)
 {
     /// <summary>Renews the member's session, and answers a heartbeat that changes nothing.</summary>
     /// <returns>Null if the heartbeat needs a decision that may append.</returns>

@@ -8,7 +8,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 /// The stored state of one share group in all its partitions: the last record of each key. Records may come in any
 /// order. Touched by the shard's owner only.
 /// </summary>
-internal sealed class SharePositions
+public sealed class SharePositions
 {
     /// <summary>About the memory of a record with its place in the tables, without its group's id.</summary>
     private const int EntryBytes = 400,
@@ -109,7 +109,7 @@ internal sealed class SharePositions
 }
 
 /// <summary>The stored state of a share group in one partition.</summary>
-internal sealed class SharePosition
+public sealed class SharePosition
 {
     public ShareHeadRecord? HeadRecord { get; set; }
 
@@ -149,19 +149,19 @@ internal sealed class SharePosition
 
 /// <summary>The jobs of a share group in a partition that an operator has to know of.</summary>
 /// <param name="FirstJob">The lowest offset whose record is still needed, because its job is unfinished or dead.</param>
-internal readonly record struct QueueStanding(long FirstJob, long Dead);
+public readonly record struct QueueStanding(long FirstJob, long Dead);
 
 /// <summary>The unfinished records of a share group that have waited longest in a partition.</summary>
 /// <param name="Offset">The first one that was never delayed. It may be the end of the log.</param>
 /// <param name="DueSinceMs">The earliest due time of the others that has come; <see cref="long.MaxValue"/> without any.</param>
-internal readonly record struct OldestRecords(long Offset, long DueSinceMs);
+public readonly record struct OldestRecords(long Offset, long DueSinceMs);
 
 /// <summary>A share group's position in numbers.</summary>
 /// <param name="StartOffset">The lowest offset that is not finished.</param>
 /// <param name="Unfinished">The records below <paramref name="NextOffset"/> that are not.</param>
 /// <param name="Delayed">Those of them that are not due yet.</param>
 /// <param name="NextDueMs">When the first of those is; <see cref="long.MaxValue"/> without any.</param>
-internal readonly record struct ShareProgress(
+public readonly record struct ShareProgress(
     long StartOffset,
     long NextOffset,
     long Unfinished,

@@ -5,7 +5,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Coordination.Groups.Share;
 
 /// <summary>One of the records of a share group. Nobody changes a record's value.</summary>
-internal abstract record ShareRecord(string Group) : CoordinatorRecord
+public abstract record ShareRecord(string Group) : CoordinatorRecord
 {
     /// <summary>The numbers of a record, and what a batch adds to it.</summary>
     protected const int MinBytes = 80;
@@ -70,7 +70,7 @@ internal abstract record ShareRecord(string Group) : CoordinatorRecord
 }
 
 /// <summary>A share group's epoch, in Kafka's format. The tombstone deletes the group.</summary>
-internal sealed record ShareEpochRecord(string Group, ShareGroupMetadataValue? Value) : ShareRecord(Group)
+public sealed record ShareEpochRecord(string Group, ShareGroupMetadataValue? Value) : ShareRecord(Group)
 {
     public const short KeyVersion = 11;
 
@@ -84,7 +84,7 @@ internal sealed record ShareEpochRecord(string Group, ShareGroupMetadataValue? V
 }
 
 /// <summary>A member's names and subscription, in Kafka's format.</summary>
-internal sealed record ShareMemberRecord(string Group, string MemberId, ShareGroupMemberMetadataValue? Value)
+public sealed record ShareMemberRecord(string Group, string MemberId, ShareGroupMemberMetadataValue? Value)
     : ShareRecord(Group)
 {
     public const short KeyVersion = 10;
@@ -98,7 +98,7 @@ internal sealed record ShareMemberRecord(string Group, string MemberId, ShareGro
     public override (byte[] Key, byte[]? Value) Encode() => (KeyOf(KeyVersion, MemberId), Write(Value));
 }
 
-internal sealed record ShareTopicRecord(string Group, Guid TopicId, ShareTopicValue? Value) : ShareRecord(Group)
+public sealed record ShareTopicRecord(string Group, Guid TopicId, ShareTopicValue? Value) : ShareRecord(Group)
 {
     public const short KeyVersion = 1000;
 
@@ -112,7 +112,7 @@ internal sealed record ShareTopicRecord(string Group, Guid TopicId, ShareTopicVa
         (KeyOf(KeyVersion, new TopicIdPartition(TopicId, 0)), Write(Value));
 }
 
-internal sealed record ShareHeadRecord(string Group, TopicIdPartition Partition, ShareHeadValue? Value)
+public sealed record ShareHeadRecord(string Group, TopicIdPartition Partition, ShareHeadValue? Value)
     : ShareRecord(Group)
 {
     public const short KeyVersion = 1001;
@@ -128,7 +128,7 @@ internal sealed record ShareHeadRecord(string Group, TopicIdPartition Partition,
     public override (byte[] Key, byte[]? Value) Encode() => (KeyOf(KeyVersion, Partition), Write(Value));
 }
 
-internal sealed record SharePageRecord(string Group, TopicIdPartition Partition, long Page, SharePageValue? Value)
+public sealed record SharePageRecord(string Group, TopicIdPartition Partition, long Page, SharePageValue? Value)
     : ShareRecord(Group)
 {
     public const short KeyVersion = 1002;

@@ -6,7 +6,7 @@ namespace FlyMQ.Coordination.Groups.Share;
 /// Keeps the seats of one share group's members up to date: decides when the <see cref="ShareAssignor"/> runs, and on
 /// whom it counts. Nothing here is stored. Touched by the shard's owner only.
 /// </summary>
-internal sealed class ShareSeats(ShareGroup group)
+public sealed class ShareSeats(ShareGroup group)
 {
     /// <summary>A plan of this age is made again, because leaders and connections change without notice.</summary>
     private const int PlanMs = 200;

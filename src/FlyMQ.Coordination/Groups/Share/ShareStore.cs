@@ -201,7 +201,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
 }
 
 /// <summary>The answer to a load. Head and pages are null after an error.</summary>
-internal readonly record struct LoadedShare(
+public readonly record struct LoadedShare(
     ErrorCode Error,
     ShareHeadValue? Head = null,
     IReadOnlyList<SharePageValue>? Pages = null

@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The audit trail. The section exists while <c>audit.enabled</c> is on.</summary>
-internal sealed class AuditSection(AuditTrail trail) : IMetricsSection
+public sealed class AuditSection(AuditTrail trail) : IMetricsSection
 {
     private static readonly MetricFamily Lines = new("flymq_audit_lines_total", MetricType.Counter, "Lines written to the audit trail");
     private static readonly MetricFamily Bytes = new("flymq_audit_bytes_total", MetricType.Counter, "Bytes written to the audit trail");

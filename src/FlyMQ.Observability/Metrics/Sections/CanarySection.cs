@@ -1,9 +1,10 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The time that the broker takes to serve itself.</summary>
-internal sealed class CanarySection(KafkaBroker broker) : IMetricsSection
+public sealed class CanarySection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily Seconds = new(
         "flymq_canary_seconds", MetricType.Gauge, "How long the broker took to write a record to itself and read it back, or how long the round under way has taken if that is longer");

@@ -1,10 +1,11 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Partitions;
 using FlyMQ.Storage.Compaction;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The cleaning of this node's replicas of compacted topics. Other topics have no series.</summary>
-internal sealed class CleanerSection : IMetricsSection
+public sealed class CleanerSection : IMetricsSection
 {
     private static readonly MetricFamily Uncleanable = new(
         "flymq_cleaner_uncleanable_partitions",

@@ -1,6 +1,7 @@
-using FlyMQ.Broker.Telemetry;
+using FlyMQ.Broker.ClientMetrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Otlp;
-using static FlyMQ.Observability.Metrics.MetricType;
+using static FlyMQ.Broker.Metrics.MetricType;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
@@ -8,7 +9,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// The clients' own metrics (KIP-714). Their names are in a label and not in the families' names: clients choose which metrics there are, and the page has only
 /// the families that its documentation lists.
 /// </summary>
-internal sealed class ClientMetricsSection(ClientTelemetry telemetry, ClientMetricsForwarder? forwarder) : IMetricsSection
+public sealed class ClientMetricsSection(ClientTelemetry telemetry, ClientMetricsForwarder? forwarder) : IMetricsSection
 {
     private static readonly MetricFamily Value = new(
         "flymq_client_metric_value", Gauge, "A metric that a client tells of itself and that may go up and down",

@@ -1,9 +1,10 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Connections by client software and version.</summary>
-internal sealed class ClientsSection(KafkaBroker broker) : IMetricsSection
+public sealed class ClientsSection(KafkaBroker broker) : IMetricsSection
 {
     /// <summary>A client calls itself what it likes: so many kinds are told apart, with names of that length.</summary>
     private const int MaxKinds = 100, MaxCharacters = 64;

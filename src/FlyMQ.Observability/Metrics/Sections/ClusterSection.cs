@@ -1,11 +1,12 @@
 using System.Globalization;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The cluster and its metadata quorum.</summary>
-internal sealed class ClusterSection(int nodeId, IMetadataQuorum metadata) : IMetricsSection
+public sealed class ClusterSection(int nodeId, IMetadataQuorum metadata) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [

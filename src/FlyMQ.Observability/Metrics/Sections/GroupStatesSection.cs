@@ -1,10 +1,11 @@
-using FlyMQ.Broker;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Coordination.Groups;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>How consumer groups fare: their states, rebalances and commits.</summary>
-internal sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
+public sealed class GroupStatesSection(TimeProvider time) : IMetricsSection
 {
     private static readonly MetricFamily
         State = new("flymq_consumer_group_state", MetricType.Gauge, "1 for the state the group is in", "group", "state"),

@@ -1,22 +1,24 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Consumer groups.</summary>
-internal sealed class GroupsSection(KafkaBroker broker) : IMetricsSection
+public sealed class GroupsSection(KafkaBroker broker) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [
-        GroupMembers, GroupLag, GroupRebalances, GroupCommits,
+        GroupMembers, MetricFamilies.GroupLag, GroupRebalances, MetricFamilies.GroupCommits,
     ];
 
     public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
         await page.ByGroupAsync(GroupMembers, scrape, static g => g.Members, static s => s.RolledUpGroups.Sum(g => g.Members), cancellation).ConfigureAwait(false);
-        await page.ByGroupPartitionAsync(GroupLag, scrape, static l => l.Records, static (a, b) => a + b, cancellation).ConfigureAwait(false);
+        await page.ByGroupPartitionAsync(MetricFamilies.GroupLag, scrape, static l => l.Records, static (a, b) => a + b, cancellation).ConfigureAwait(false);
         await page.ByGroupAsync(GroupRebalances, scrape, static g => g.Rebalances, static s => s.OtherGroups.Rebalances, cancellation).ConfigureAwait(false);
-        page.Begin(GroupCommits);
+        page.Begin(MetricFamilies.GroupCommits);
         foreach (var group in scrape.OwnGroups)
         {
             WriteCommits(page, group.GroupId, scrape.Topics);
@@ -35,7 +37,7 @@ internal sealed class GroupsSection(KafkaBroker broker) : IMetricsSection
         {
             if (NameOf(topicId, topics) is { } name)
             {
-                page.Sample(GroupCommits, commits, group, name);
+                page.Sample(MetricFamilies.GroupCommits, commits, group, name);
             }
         }
     }

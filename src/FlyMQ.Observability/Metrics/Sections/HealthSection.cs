@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Health;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The verdict of the health checks and the reasons for it. Each reason has a series while nothing is wrong, too, so that alerts and dashboards find it.</summary>
-internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) : IMetricsSection
+public sealed class HealthSection(BrokerWatch watch, bool isCluster = false) : IMetricsSection
 {
     private static readonly MetricFamily
         Ok = new("flymq_health_ok", MetricType.Gauge, "1 while the health endpoint answers 200, 0 while it answers 503", "endpoint"),

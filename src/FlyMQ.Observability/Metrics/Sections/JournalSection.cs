@@ -1,3 +1,5 @@
+using FlyMQ.Base.Files;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Observability.Metrics.Sections;
@@ -5,7 +7,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// <summary>The metrics of the journal: its flush queue, the unsettled tails, the disk.</summary>
 /// <param name="logs">The store.</param>
 /// <param name="dataDir">Its folder, for the room there is.</param>
-internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSection
+public sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSection
 {
     private static readonly MetricFamily QueuedRecords = new(
         "flymq_storage_flush_queue_records", MetricType.Gauge, "Journal records in memory that wait to be written: appended batches, truncations, raised start offsets");
@@ -79,7 +81,7 @@ internal sealed class JournalSection(LogStore logs, string dataDir) : IMetricsSe
     {
         try
         {
-            var disk = Files.DiskSpace.Of(dataDir);
+            var disk = DiskSpace.Of(dataDir);
             return (disk.FreeBytes, disk.TotalBytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

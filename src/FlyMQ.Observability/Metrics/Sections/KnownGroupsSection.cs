@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Coordination.Groups;
 
 namespace FlyMQ.Observability.Metrics.Sections;
@@ -6,7 +7,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// What every node of a cluster knows of all groups. Alerts need it beside the lag, which another node than the
 /// coordinator exports. A single node has no such section.
 /// </summary>
-internal sealed class KnownGroupsSection(TimeProvider time) : IMetricsSection
+public sealed class KnownGroupsSection(TimeProvider time) : IMetricsSection
 {
     private static readonly MetricFamily Members = new(
         "flymq_cluster_group_members",

@@ -1,10 +1,12 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Records;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The lag of groups in time, how long retention keeps the records that they have not read, and what went wrong with that.</summary>
-internal sealed class LagSection(KafkaBroker broker) : IMetricsSection
+public sealed class LagSection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily
         LagSeconds = new(

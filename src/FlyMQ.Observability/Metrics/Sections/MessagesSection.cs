@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Records and bytes that clients write and read, by topic and group.</summary>
-internal sealed class MessagesSection : IMetricsSection
+public sealed class MessagesSection : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [

@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Otlp.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Accepted and refused OTLP metrics. The section exists while the exporter is on.</summary>
-internal sealed class MetricExportsSection(MetricExportCounts counts) : IMetricsSection
+public sealed class MetricExportsSection(MetricExportCounts counts) : IMetricsSection
 {
     private static readonly MetricFamily Points =
         new("flymq_metrics_points_exported_total", MetricType.Counter, "Points that the OTLP endpoint has taken");

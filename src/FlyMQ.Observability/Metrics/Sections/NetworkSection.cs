@@ -1,9 +1,10 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Connections and the memory of requests, beside their limits.</summary>
-internal sealed class NetworkSection(KafkaBroker broker) : IMetricsSection
+public sealed class NetworkSection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily ConnectionsLimit = new("flymq_server_connections_limit", MetricType.Gauge, "Connections that clients may have open at one time");
     private static readonly MetricFamily Refused = new(

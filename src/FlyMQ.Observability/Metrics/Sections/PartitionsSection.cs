@@ -1,3 +1,4 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 
@@ -7,7 +8,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// How well the partitions are kept, and who writes to them. A partition counts on one node alone, so that the sum over the cluster is the cluster's: on its leader,
 /// and without one on a node that is up.
 /// </summary>
-internal sealed class PartitionsSection(int nodeId, PartitionSet partitions) : IMetricsSection
+public sealed class PartitionsSection(int nodeId, PartitionSet partitions) : IMetricsSection
 {
     private static readonly MetricFamily Hosted = new("flymq_partitions_hosted", MetricType.Gauge, "Partitions that have a replica on this node");
     private static readonly MetricFamily Led = new("flymq_partitions_led", MetricType.Gauge, "Partitions that this node leads");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Process;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
@@ -8,7 +9,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// <summary>The operating system's and the runtime's figures of the process. The page has them from before recovery on.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="startedAt">When the broker began to be put together.</param>
-internal sealed class ProcessSection(TimeProvider time, long startedAt) : IMetricsSection
+public sealed class ProcessSection(TimeProvider time, long startedAt) : IMetricsSection
 {
     private static readonly MetricFamily BuildInfo = new("flymq_build_info", MetricType.Gauge, "1, with the version, the commit and the runtime as labels", "version", "commit", "runtime");
     private static readonly MetricFamily StartTime = new("flymq_process_start_time_seconds", MetricType.Gauge, "When the process started, in seconds since 1970");

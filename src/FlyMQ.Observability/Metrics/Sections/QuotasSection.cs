@@ -1,9 +1,10 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>How long clients had to pause for their quotas.</summary>
-internal sealed class QuotasSection(KafkaBroker broker) : IMetricsSection
+public sealed class QuotasSection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily Paused = new("flymq_quota_pause_seconds_total", MetricType.Counter, "Time that clients had to pause because they went beyond a quota", "quota");
 

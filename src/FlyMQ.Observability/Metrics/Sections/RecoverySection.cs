@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Storage;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>How far opening the data folder is, and what it took. Told from before it begins.</summary>
-internal sealed class RecoverySection(RecoveryProgress recovery) : IMetricsSection
+public sealed class RecoverySection(RecoveryProgress recovery) : IMetricsSection
 {
     private static readonly MetricFamily Ratio = new(
         "flymq_storage_recovery_ratio", MetricType.Gauge, "How much of the journal the start has gone through: 0 to 1, and 1 from when the broker's data is open");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using FlyMQ.Broker.Consumption;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 
@@ -8,7 +9,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// <summary>
 /// The other nodes of a cluster, and how far they are behind this one. A single node has no such section.
 /// </summary>
-internal sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, PartitionSet partitions)
+public sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, PartitionSet partitions)
     : IMetricsSection
 {
     private static readonly MetricFamily ActiveNodes = new(

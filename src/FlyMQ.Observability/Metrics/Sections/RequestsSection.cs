@@ -1,12 +1,13 @@
 using System.Globalization;
 using FlyMQ.Broker;
-using FlyMQ.Broker.Dispatch;
+using FlyMQ.Broker.Metrics;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Requests by API: how many, in which versions, with which errors, and where their time went.</summary>
-internal sealed class RequestsSection(KafkaBroker broker) : IMetricsSection
+public sealed class RequestsSection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily Requests = new("flymq_requests_total", MetricType.Counter, "Requests by API and version", "api", "version");
     private static readonly MetricFamily Errors = new("flymq_request_errors_total", MetricType.Counter, "Errors in answers, by API and Kafka's name of the error", "api", "error");

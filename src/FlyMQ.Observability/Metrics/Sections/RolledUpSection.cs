@@ -1,7 +1,9 @@
+using FlyMQ.Broker.Metrics;
+
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The numbers of topics and groups that are counted together as <c>&lt;other&gt;</c>.</summary>
-internal sealed class RolledUpSection : IMetricsSection
+public sealed class RolledUpSection : IMetricsSection
 {
     private static readonly MetricFamily RolledUpTopics =
         new("flymq_metrics_rolled_up_topics", MetricType.Gauge, "Topics that are counted together as the topic <other>");

@@ -1,9 +1,10 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Logins, and the time until which the certificate is good.</summary>
-internal sealed class SecuritySection(KafkaBroker broker) : IMetricsSection
+public sealed class SecuritySection(KafkaBroker broker) : IMetricsSection
 {
     private static readonly MetricFamily Authentications = new(
         "flymq_authentications_total", MetricType.Counter, "Clients that authenticated with a password or certificate, or failed to", "result");

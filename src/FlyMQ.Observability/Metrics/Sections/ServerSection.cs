@@ -1,11 +1,12 @@
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Storage;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The process as a whole.</summary>
-internal sealed class ServerSection(KafkaBroker broker, LogStore logs) : IMetricsSection
+public sealed class ServerSection(KafkaBroker broker, LogStore logs) : IMetricsSection
 {
     /// <summary>Beside what the broker, the logs and the metadata do: the metrics' listener, the applier of the metadata log and its watcher.</summary>
     private const int OwnActivities = 3;

@@ -1,10 +1,11 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Storage;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Bytes written and read by partition, and the journal's flushes.</summary>
-internal sealed class StorageSection(LogStore logs) : IMetricsSection
+public sealed class StorageSection(LogStore logs) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [

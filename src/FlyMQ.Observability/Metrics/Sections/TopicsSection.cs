@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using static FlyMQ.Observability.Metrics.MetricFamilies;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Records, bytes and offsets of topics. Each partition counts on one node.</summary>
-internal sealed class TopicsSection(int nodeId) : IMetricsSection
+public sealed class TopicsSection(int nodeId) : IMetricsSection
 {
     public IReadOnlyList<MetricFamily> Families =>
     [

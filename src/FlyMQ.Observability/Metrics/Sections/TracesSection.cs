@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Otlp;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Exported and dropped spans. The section exists while tracing is on.</summary>
-internal sealed class TracesSection(OtlpTracing tracing) : IMetricsSection
+public sealed class TracesSection(OtlpTracing tracing) : IMetricsSection
 {
     public static readonly MetricFamily Exported = new("flymq_trace_spans_exported_total", MetricType.Counter, "Spans that the endpoint has taken");
     public static readonly MetricFamily Dropped = new("flymq_trace_spans_dropped_total", MetricType.Counter, "Spans that were wanted and not delivered, by reason", "reason");

@@ -1,10 +1,11 @@
 using System.Globalization;
 using FlyMQ.Broker;
+using FlyMQ.Broker.Metrics;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>The transactions that this node has ended, and those that hold back the readers of its partitions.</summary>
-internal sealed class TransactionsSection(KafkaBroker broker) : IMetricsSection
+public sealed class TransactionsSection(KafkaBroker broker) : IMetricsSection
 {
     /// <summary>Only old transactions get a series of their own, and only so many. Each would be a new one.</summary>
     private const int BlockingAfterMs = 10_000,

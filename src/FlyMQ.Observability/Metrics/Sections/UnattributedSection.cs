@@ -1,9 +1,10 @@
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Partitions;
 
 namespace FlyMQ.Observability.Metrics.Sections;
 
 /// <summary>Why records that were fetched belong to no group.</summary>
-internal sealed class UnattributedSection : IMetricsSection
+public sealed class UnattributedSection : IMetricsSection
 {
     private static readonly MetricFamily Unattributed = new(
         "flymq_messages_unattributed_total", MetricType.Counter, "Messages consumed by nobody in particular, by why that is so", "topic", "reason");

@@ -1,7 +1,7 @@
 namespace FlyMQ.Observability.Otlp.Metrics;
 
 /// <summary>Counts exported and refused metrics since the start. The exporter writes them, scrapes read them.</summary>
-internal sealed class MetricExportCounts
+public sealed class MetricExportCounts
 {
     private long _points;
     private long _rejected;

@@ -1,5 +1,4 @@
-using FlyMQ.Observability.Metrics;
-using FlyMQ.Server.Options;
+using FlyMQ.Broker.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Observability.Otlp.Metrics;
@@ -8,7 +7,7 @@ namespace FlyMQ.Observability.Otlp.Metrics;
 /// Sends what the metrics page shows to an OTLP endpoint, at every interval and once more at the end. Sums go since the start, so nothing is kept beyond
 /// an export's own retries: what did not arrive is part of what comes next. Why it is not the SDK that does it: docs/decisions/0007.
 /// </summary>
-internal sealed class OtlpMetrics : IAsyncDisposable
+public sealed class OtlpMetrics : IAsyncDisposable
 {
     /// <summary>How long the end of the process waits for the last export.</summary>
     private static readonly TimeSpan LastExportBound = TimeSpan.FromSeconds(2);

@@ -1,4 +1,4 @@
-using FlyMQ.Observability.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Process;
 using FlyMQ.Storage;
 

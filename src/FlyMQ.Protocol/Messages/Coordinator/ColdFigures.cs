@@ -1,7 +1,7 @@
 namespace FlyMQ.Protocol.Messages.Coordinator;
 
 /// <summary>What a cold page holds, so that most readers need not unpack it.</summary>
-internal sealed class ColdFigures
+public sealed class ColdFigures
 {
     /// <summary>Stands for an offset or a time that the page has none of.</summary>
     public const long Never = long.MaxValue;

@@ -7,7 +7,7 @@ namespace FlyMQ.Protocol.Messages.Coordinator;
 /// <summary>Consecutive jobs in a cold page of which the same is known.</summary>
 /// <param name="Death">The reason why they were given up; 0 for jobs that are to be delivered.</param>
 /// <param name="TimeMs">When they died, or when they are due. A due time of 0 has come, or has to be read again.</param>
-internal readonly record struct ColdRun(
+public readonly record struct ColdRun(
     long First,
     int Count,
     sbyte Death,
@@ -33,7 +33,7 @@ internal readonly record struct ColdRun(
 }
 
 /// <summary>Packs the runs of a cold page. Each field is a column of varints, which deflate leaves about a bit a job.</summary>
-internal static class ColdRuns
+public static class ColdRuns
 {
     private const int Columns = 4;
 

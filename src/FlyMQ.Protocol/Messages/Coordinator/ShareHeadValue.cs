@@ -69,7 +69,7 @@ public sealed partial class ShareHeadValue
     public long RemovalEra { get; set; } = -1;
 
     /// <summary>Takes over what another cluster's head knows of the jobs in the compacted part.</summary>
-    internal void TakeCompactedPart(ShareHeadValue other) =>
+    public void TakeCompactedPart(ShareHeadValue other) =>
         (CompactedBelow, CompactedFrom, CompactedJobsLeft) = (
             other.CompactedBelow,
             other.CompactedFrom,

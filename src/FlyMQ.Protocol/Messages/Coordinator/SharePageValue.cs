@@ -7,10 +7,10 @@ namespace FlyMQ.Protocol.Messages.Coordinator;
 [WireData(0, 0, FlexibleSince = 0)]
 public sealed partial class SharePageValue
 {
-    internal const int ColdOffsets = 4096;
+    public const int ColdOffsets = 4096;
 
     /// <summary>The <see cref="Number"/> of the page that has <see cref="Gone"/>.</summary>
-    internal const long GoneNumber = -1;
+    public const long GoneNumber = -1;
 
     private ColdFigures? _figures;
 
@@ -35,9 +35,9 @@ public sealed partial class SharePageValue
     public List<GoneRange> Gone { get; set; } = [];
 
     /// <summary>The <see cref="Number"/> of the cold page for an offset.</summary>
-    internal static long ColdNumberOf(long offset) => GoneNumber - 1 - (offset / ColdOffsets);
+    public static long ColdNumberOf(long offset) => GoneNumber - 1 - (offset / ColdOffsets);
 
-    internal static SharePageValue OfCold(long number, long stateEpoch, long maxDelayMs, List<ColdRun> runs) =>
+    public static SharePageValue OfCold(long number, long stateEpoch, long maxDelayMs, List<ColdRun> runs) =>
         new()
         {
             Number = number,
@@ -48,10 +48,10 @@ public sealed partial class SharePageValue
         };
 
     /// <summary>A store deletes such a page.</summary>
-    internal bool IsEmpty() => Runs.Count == 0 && Cold.Length == 0 && Gone.Count == 0;
+    public bool IsEmpty() => Runs.Count == 0 && Cold.Length == 0 && Gone.Count == 0;
 
     /// <summary>For a cold page that nobody changes any more. Safe to call from any thread.</summary>
-    internal ColdFigures Figures() => _figures ??= new ColdFigures(ColdRuns.Unpack(Cold));
+    public ColdFigures Figures() => _figures ??= new ColdFigures(ColdRuns.Unpack(Cold));
 
     /// <summary>Dead jobs whose records the log does not have any more.</summary>
     public sealed partial class GoneRange

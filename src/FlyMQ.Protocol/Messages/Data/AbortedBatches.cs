@@ -6,7 +6,7 @@ namespace FlyMQ.Protocol.Messages.Data;
 /// Finds the batches of aborted transactions in a partition's answer to a fetch. As in Kafka's clients only an abort marker
 /// ends one, so the commit markers in a run that a forced promotion has withdrawn are passed over.
 /// </summary>
-internal sealed class AbortedBatches(FetchResponse.PartitionData data)
+public sealed class AbortedBatches(FetchResponse.PartitionData data)
 {
     private readonly Queue<FetchResponse.AbortedTransaction> _coming = new(
         (data.AbortedTransactions ?? []).OrderBy(transaction => transaction.FirstOffset)

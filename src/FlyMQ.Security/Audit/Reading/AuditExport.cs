@@ -74,7 +74,7 @@ public static partial class AuditExport
     private static partial Regex Apostrophes();
 
     /// <summary>The text of a cell without the apostrophes that <see cref="Field"/> puts in.</summary>
-    internal static string WithoutApostrophes(string cell) => cell.Contains('\'') ? Apostrophes().Replace(cell, "") : cell;
+    public static string WithoutApostrophes(string cell) => cell.Contains('\'') ? Apostrophes().Replace(cell, "") : cell;
 
     /// <summary>A text as a cell of CSV. An apostrophe makes a text of what a spreadsheet would take for a formula.</summary>
     public static string Field(string? text)

@@ -46,7 +46,7 @@ public sealed class AuditParameter
 
     /// <summary>A value that means the same at any later time: a relative time becomes a fixed one.</summary>
     /// <exception cref="FormatException">A time is refused. The message says why.</exception>
-    internal string Fix(string value, DateTimeOffset now) =>
+    public string Fix(string value, DateTimeOffset now) =>
         IsTime ? WrittenTime.Parse(value, now, TimeUse.Search).UtcDateTime.ToString("O", System.Globalization.CultureInfo.InvariantCulture) : value;
 
     private static AuditParameter Time(string name, string about, Func<AuditQuery, DateTimeOffset, AuditQuery> add) => new(

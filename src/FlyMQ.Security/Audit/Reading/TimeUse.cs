@@ -1,7 +1,7 @@
 namespace FlyMQ.Security.Audit.Reading;
 
 /// <summary>What a time is for. That decides its range.</summary>
-internal enum TimeUse
+public enum TimeUse
 {
     /// <summary>A bound of a search. Any whole date is in range, because a record may have any timestamp.</summary>
     Search,

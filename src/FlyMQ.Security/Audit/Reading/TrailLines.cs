@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit.Writing;
 
 namespace FlyMQ.Security.Audit.Reading;

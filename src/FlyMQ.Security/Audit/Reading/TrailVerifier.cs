@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Security.Audit.Reading;
 

@@ -4,7 +4,7 @@ namespace FlyMQ.Security.Audit.Reading;
 
 /// <summary>A place in a partition, as people write it: <c>earliest</c>, <c>latest</c>, an offset, or a time.</summary>
 /// <param name="Offset">A negative one counts from the end.</param>
-internal sealed record WrittenPosition(string? Word = null, long? Offset = null, DateTimeOffset? Time = null)
+public sealed record WrittenPosition(string? Word = null, long? Offset = null, DateTimeOffset? Time = null)
 {
     public const string Earliest = "earliest",
         Latest = "latest";

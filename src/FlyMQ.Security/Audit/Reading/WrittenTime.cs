@@ -29,21 +29,21 @@ public static partial class WrittenTime
     public static DateTimeOffset? Read(string text, DateTimeOffset now) => ReadingOf(text, now, TimeUse.Search).Time;
 
     /// <exception cref="FormatException">The text has no reading or two, or is out of range. The message says why.</exception>
-    internal static DateTimeOffset Parse(string text, DateTimeOffset now, TimeUse use)
+    public static DateTimeOffset Parse(string text, DateTimeOffset now, TimeUse use)
     {
         var (time, refusal) = ReadingOf(text, now, use);
         return time ?? throw new FormatException(refusal);
     }
 
     /// <summary>Reads a number like 20260102 or 20260102030405. Null unless it is a date in the years 1970 to 2199.</summary>
-    internal static DateTimeOffset? OfDigits(long number) =>
+    public static DateTimeOffset? OfDigits(long number) =>
         number.ToString(CultureInfo.InvariantCulture) is { Length: 8 or 14 } digits
         && Read(digits) is { Year: >= 1970 and < 2200 } time
             ? time
             : null;
 
     /// <summary>As seconds it is a time since 2001, and as milliseconds one in the first months of 1970.</summary>
-    internal static bool LooksLikeSeconds(long number) => number is >= 1_000_000_000 and < 10_000_000_000;
+    public static bool LooksLikeSeconds(long number) => number is >= 1_000_000_000 and < 10_000_000_000;
 
     /// <summary>RFC 3339 in UTC, with milliseconds if there are any.</summary>
     internal static string Write(DateTimeOffset time) =>

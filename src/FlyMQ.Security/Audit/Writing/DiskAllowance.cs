@@ -1,5 +1,5 @@
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 
 namespace FlyMQ.Security.Audit.Writing;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
-using FlyMQ.Files;
-using FlyMQ.Files.Clocks;
+using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Security.Audit.Writing;

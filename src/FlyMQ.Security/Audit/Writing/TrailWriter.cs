@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Globalization;
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit.Reading;
 
 namespace FlyMQ.Security.Audit.Writing;

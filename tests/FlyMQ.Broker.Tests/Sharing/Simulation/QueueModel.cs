@@ -1,5 +1,5 @@
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Partitions.Sharing;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Broker.Tests.Sharing.Simulation;
 

@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.QueueModel;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
 

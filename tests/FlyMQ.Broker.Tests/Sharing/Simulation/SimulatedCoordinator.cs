@@ -44,7 +44,7 @@ internal sealed class SimulatedCoordinator : ITopicLookup
     public string? NameOf(Guid id) => "jobs";
 
     /// <param name="answer">Is called when all that the decision saw is committed, and never after a failure.</param>
-    public void Decide<T>(Func<ShareGroups, Effects, T> decide, Action<T> answer)
+    public void Decide<T>(Func<ShardShares, Effects, T> decide, Action<T> answer)
     {
         var effects = new Effects();
         var result = decide(_shard.Shares, effects);
@@ -64,7 +64,7 @@ internal sealed class SimulatedCoordinator : ITopicLookup
     }
 
     /// <summary>Decides, and commits at once.</summary>
-    public T Answer<T>(Func<ShareGroups, Effects, T> decide)
+    public T Answer<T>(Func<ShardShares, Effects, T> decide)
     {
         List<T> answers = [];
         Decide(decide, answers.Add);

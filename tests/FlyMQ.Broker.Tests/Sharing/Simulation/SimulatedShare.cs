@@ -1,9 +1,9 @@
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Broker.Tests.Sharing.Simulation.SimulatedCoordinator;
 
 namespace FlyMQ.Broker.Tests.Sharing.Simulation;
@@ -153,7 +153,7 @@ internal sealed class SimulatedShare
         );
     }
 
-    private void AskCoordinator(Func<ShareGroups, Effects, ShareAnswer> decide, Action<ShareAnswer> hear) =>
+    private void AskCoordinator(Func<ShardShares, Effects, ShareAnswer> decide, Action<ShareAnswer> hear) =>
         _world.Network.Ask(
             answer => _world.Coordinator.Decide(decide, answer),
             new ShareAnswer(ErrorCode.CoordinatorNotAvailable),

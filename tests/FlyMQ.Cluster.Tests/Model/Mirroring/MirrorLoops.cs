@@ -1,6 +1,6 @@
 using System.Buffers;
-using FlyMQ.Broker.Mirroring;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Copying;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;

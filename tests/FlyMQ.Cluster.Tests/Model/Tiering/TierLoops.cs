@@ -1,4 +1,4 @@
-using FlyMQ.Files;
+using FlyMQ.Base.Files;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Partitions;
 using FlyMQ.Records;

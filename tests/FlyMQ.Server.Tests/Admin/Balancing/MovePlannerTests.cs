@@ -1,6 +1,6 @@
 using FlyMQ.Admin.Balancing;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Server.Tests.Admin.Balancing;
 

@@ -1,4 +1,4 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Server.Tests.Admin.Routes;
 
 namespace FlyMQ.Server.Tests.Admin.Diagnosis;

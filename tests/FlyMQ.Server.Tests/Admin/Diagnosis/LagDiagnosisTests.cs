@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
 using static FlyMQ.Coordination.Groups.MemberChangeKind;
 

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using System.Text;
 using Confluent.Kafka;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Client;
-using FlyMQ.Client.Admin;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Server.Tests.Admin.Routes;
 
@@ -113,7 +113,7 @@ internal sealed class LateGroup : IAsyncDisposable
 
     public async Task<GroupDiagnosis> UntilAsync(Func<GroupDiagnosis, bool> isWanted)
     {
-        await Api.UntilAsync<Page<Client.Admin.GroupInfo>>($"groups?q={Name}", groups =>
+        await Api.UntilAsync<Page<FlyMQ.Admin.Contracts.GroupInfo>>($"groups?q={Name}", groups =>
             groups.Items.Any(g => g.Id == Name && g.Topics.Count > 0)
         );
         var diagnosis = await Api.UntilAsync<GroupDiagnosis>(

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Server.Tests.Admin.Routes;
 
 namespace FlyMQ.Server.Tests.Admin.Diagnosis;

@@ -1,10 +1,11 @@
-using FlyMQ.Admin.Mirrors;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Metadata.Quotas;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 

@@ -1,7 +1,7 @@
 using System.Reflection;
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Metadata;
+using FlyMQ.Mirroring.Rules;
 using FlyMQ.Protocol.Messages.Coordinator;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

@@ -1,6 +1,6 @@
 using System.Net;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;

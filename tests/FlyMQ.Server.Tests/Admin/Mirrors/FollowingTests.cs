@@ -1,6 +1,6 @@
 using Confluent.Kafka;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Server.Tests.Admin.Routes;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

@@ -1,7 +1,7 @@
 using System.Text;
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.Mirroring.Rules;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

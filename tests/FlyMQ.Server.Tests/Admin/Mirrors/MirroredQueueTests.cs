@@ -1,6 +1,6 @@
 using System.Net;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;

@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Server.Tests.Admin.Routes;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

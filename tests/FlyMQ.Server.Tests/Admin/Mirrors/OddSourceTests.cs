@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Broker.Mirroring;
+using FlyMQ.Mirroring.Copying;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 

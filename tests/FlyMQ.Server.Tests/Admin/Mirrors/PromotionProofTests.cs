@@ -1,7 +1,7 @@
 using System.Net;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Client.Admin;
 using FlyMQ.Server.Tests.Buckets;
 using Wire = FlyMQ.Broker.Tests.Running.Client;
 

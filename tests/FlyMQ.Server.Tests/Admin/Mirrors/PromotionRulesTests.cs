@@ -1,5 +1,5 @@
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Admin.Nodes;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Server.Tests.Admin.Queues;
 using FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,6 +1,6 @@
 using System.Net;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;

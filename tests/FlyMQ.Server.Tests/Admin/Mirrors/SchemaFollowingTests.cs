@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

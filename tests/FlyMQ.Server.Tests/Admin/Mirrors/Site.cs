@@ -1,10 +1,10 @@
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Base.Files;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Client.Admin;
-using FlyMQ.Files;
 using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using FlyMQ.Broker.Mirroring;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Mirroring.Source;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -3,9 +3,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Broker.Mirroring;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Mirroring.Source;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

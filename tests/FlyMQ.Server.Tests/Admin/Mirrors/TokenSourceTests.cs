@@ -1,5 +1,5 @@
 using System.Text;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Compatibility.Security;
 using FlyMQ.Server.Tests.Exporters;
 using Microsoft.AspNetCore.Hosting;

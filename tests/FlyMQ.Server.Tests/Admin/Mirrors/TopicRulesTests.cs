@@ -1,7 +1,9 @@
-using FlyMQ.Admin.Mirrors;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
+using FlyMQ.Mirroring.Source;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

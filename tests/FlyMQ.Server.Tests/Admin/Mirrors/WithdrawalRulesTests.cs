@@ -1,7 +1,7 @@
-using FlyMQ.Admin.Mirrors;
-using FlyMQ.Admin.Nodes;
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Mirrors;
+using FlyMQ.Mirroring.Control;
+using FlyMQ.Mirroring.Rules;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;

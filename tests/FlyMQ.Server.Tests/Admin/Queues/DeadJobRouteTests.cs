@@ -1,6 +1,6 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Server.Tests.Admin.Routes;
 

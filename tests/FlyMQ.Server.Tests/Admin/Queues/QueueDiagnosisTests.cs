@@ -1,9 +1,9 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Diagnosis;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
 using FlyMQ.Coordination.Groups;
-using FlyMQ.Partitions.Sharing;
+using FlyMQ.ShareGroups.Reports;
+using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.Server.Tests.Admin.Queues;
 

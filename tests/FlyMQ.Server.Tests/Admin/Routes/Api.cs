@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

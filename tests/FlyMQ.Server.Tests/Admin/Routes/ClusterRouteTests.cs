@@ -1,9 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using FlyMQ.Client.Admin;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Quorum.Nodes;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
-using GroupInfo = FlyMQ.Client.Admin.GroupInfo;
+using GroupInfo = FlyMQ.Admin.Contracts.GroupInfo;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
-using FlyMQ.Client.Admin;
-using FlyMQ.Server.Running;
+using FlyMQ.Admin.Contracts;
+using FlyMQ.Hosting.Running;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

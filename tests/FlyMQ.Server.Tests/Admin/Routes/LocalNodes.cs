@@ -1,7 +1,7 @@
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Server.Running;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

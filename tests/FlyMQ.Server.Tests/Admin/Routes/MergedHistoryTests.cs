@@ -1,5 +1,5 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
-using FlyMQ.Client.Admin;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Confluent.Kafka;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;

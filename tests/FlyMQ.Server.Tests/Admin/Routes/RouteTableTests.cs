@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routes;
 using FlyMQ.Admin.Routing;
-using FlyMQ.Client.Admin;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.OpenApi;

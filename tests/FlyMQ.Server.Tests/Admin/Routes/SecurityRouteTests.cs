@@ -2,11 +2,11 @@ using System.Net;
 using System.Net.Sockets;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Client;
-using FlyMQ.Client.Admin;
 using FlyMQ.Protocol.Messages.Quotas;
-using GroupInfo = FlyMQ.Client.Admin.GroupInfo;
+using GroupInfo = FlyMQ.Admin.Contracts.GroupInfo;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,5 +1,5 @@
 using Confluent.Kafka.Admin;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,9 +1,9 @@
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Client.Admin;
 using FlyMQ.Hosting.Composition;
+using FlyMQ.Hosting.Options;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
-using FlyMQ.Server.Options;
-using FlyMQ.Server.Running;
 using FlyMQ.Server.Tests.Options;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,4 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;

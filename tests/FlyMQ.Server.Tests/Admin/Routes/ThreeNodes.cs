@@ -1,7 +1,7 @@
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Server.Running;
+using FlyMQ.Hosting.Running;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

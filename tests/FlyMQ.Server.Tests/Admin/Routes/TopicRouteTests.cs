@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Confluent.Kafka.Admin;
-using FlyMQ.Client.Admin;
+using FlyMQ.Admin.Contracts;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;

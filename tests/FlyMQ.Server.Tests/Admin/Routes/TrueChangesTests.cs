@@ -1,8 +1,8 @@
 using System.Net;
 using Confluent.Kafka;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Client.Admin;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Server.Tests.Admin.Mirrors;

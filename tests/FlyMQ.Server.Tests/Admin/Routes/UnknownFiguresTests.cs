@@ -1,11 +1,11 @@
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Client;
-using FlyMQ.Client.Admin;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
-using GroupInfo = FlyMQ.Client.Admin.GroupInfo;
+using GroupInfo = FlyMQ.Admin.Contracts.GroupInfo;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Meters;
-using FlyMQ.Observability.Metrics;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
+using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
-using FlyMQ.Server.Options;
 
 namespace FlyMQ.Server.Tests.Exporters.Otlp;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using FlyMQ.Broker.Metrics;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Otlp;

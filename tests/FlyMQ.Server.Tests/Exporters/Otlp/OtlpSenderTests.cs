@@ -4,7 +4,6 @@ using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Traces;
 using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
-using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -1,16 +1,16 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using FlyMQ.Admin.Contracts;
 using FlyMQ.Admin.Nodes;
 using FlyMQ.Admin.Trails;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Dispatch;
-using FlyMQ.Broker.Sharing;
-using FlyMQ.Client.Admin;
+using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination.Groups;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Security;
 using FlyMQ.Security.Audit.Reading;
+using FlyMQ.ShareGroups.Reports;
 using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
 
 namespace FlyMQ.Server.Tests.Releases.Nodes;

@@ -4,9 +4,9 @@ using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata.Control;
-using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
 

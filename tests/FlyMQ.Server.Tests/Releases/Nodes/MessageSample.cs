@@ -1,5 +1,5 @@
 using System.Buffers;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Tests.Releases.Nodes;
 

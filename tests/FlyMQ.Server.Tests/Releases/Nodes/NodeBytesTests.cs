@@ -1,4 +1,4 @@
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 
 namespace FlyMQ.Server.Tests.Releases.Nodes;
 

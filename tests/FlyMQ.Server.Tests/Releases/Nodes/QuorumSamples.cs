@@ -3,10 +3,10 @@ using System.Net.Sockets;
 using DotNext.Net.Cluster.Consensus.Raft;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Metadata.Raft.Log;
-using FlyMQ.Metadata.Raft.Voting;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
+using FlyMQ.Quorum.Raft.Log;
+using FlyMQ.Quorum.Raft.Voting;
 using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
 
 namespace FlyMQ.Server.Tests.Releases.Nodes;

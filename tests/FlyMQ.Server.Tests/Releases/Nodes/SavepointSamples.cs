@@ -1,5 +1,5 @@
 using FlyMQ.Broker.Tiering;
-using FlyMQ.Metadata.Nodes;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Tiering.Formats;
 using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
 

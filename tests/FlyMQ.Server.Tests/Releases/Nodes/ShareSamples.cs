@@ -1,13 +1,14 @@
 using FlyMQ.Broker.Positions;
-using FlyMQ.Broker.Sharing;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Share;
 using FlyMQ.Metadata.Encoding;
-using FlyMQ.Metadata.Nodes;
-using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
+using FlyMQ.ShareGroups.Leaders;
+using FlyMQ.ShareGroups.Letters;
+using FlyMQ.ShareGroups.Windows;
 using static FlyMQ.Server.Tests.Releases.Nodes.MessageSample;
 
 namespace FlyMQ.Server.Tests.Releases.Nodes;

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace FlyMQ.Coordination.Groups.Consumer.Assignors;
 
 /// <summary>The existing topics among those that a group has subscribed to, as they were at one moment.</summary>
-internal sealed class SubscribedTopics
+public sealed class SubscribedTopics
 {
     private readonly Dictionary<string, SubscribedTopic> _byName = new(StringComparer.Ordinal);
 
@@ -47,4 +47,4 @@ internal sealed class SubscribedTopics
     }
 }
 
-internal sealed record SubscribedTopic(string Name, Guid Id, int Partitions);
+public sealed record SubscribedTopic(string Name, Guid Id, int Partitions);

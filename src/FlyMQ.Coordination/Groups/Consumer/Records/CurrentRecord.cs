@@ -5,7 +5,7 @@ using static FlyMQ.Protocol.Messages.Coordinator.ConsumerGroupCurrentMemberAssig
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>A member's epoch, and the partitions that it holds.</summary>
-internal sealed record CurrentRecord(string Group, string MemberId, CurrentAssignment? Value)
+public sealed record CurrentRecord(string Group, string MemberId, CurrentAssignment? Value)
     : RecordOfMember(Group, MemberId)
 {
     public const short KeyVersion = 8;

@@ -3,7 +3,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>A consumer group's epoch. The tombstone deletes the group.</summary>
-internal sealed record EpochRecord(string Group, ConsumerGroupMetadataValue? Value) : ConsumerGroupRecord(Group)
+public sealed record EpochRecord(string Group, ConsumerGroupMetadataValue? Value) : ConsumerGroupRecord(Group)
 {
     public const short KeyVersion = 3;
 

@@ -3,7 +3,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>A member's names, subscription and timeouts.</summary>
-internal sealed record MemberRecord(string Group, string MemberId, ConsumerGroupMemberMetadataValue? Value)
+public sealed record MemberRecord(string Group, string MemberId, ConsumerGroupMemberMetadataValue? Value)
     : RecordOfMember(Group, MemberId)
 {
     public const short KeyVersion = 5;

@@ -3,7 +3,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>The topics that a regular expression of the members matches, in order.</summary>
-internal sealed record PatternRecord(string Group, string Pattern, ConsumerGroupRegularExpressionValue? Value)
+public sealed record PatternRecord(string Group, string Pattern, ConsumerGroupRegularExpressionValue? Value)
     : ConsumerGroupRecord(Group)
 {
     public const short KeyVersion = 16;

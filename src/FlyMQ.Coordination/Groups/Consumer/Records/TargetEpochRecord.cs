@@ -3,7 +3,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>The epoch of a consumer group's target assignment. It follows the members' targets.</summary>
-internal sealed record TargetEpochRecord(string Group, ConsumerGroupTargetAssignmentMetadataValue? Value)
+public sealed record TargetEpochRecord(string Group, ConsumerGroupTargetAssignmentMetadataValue? Value)
     : ConsumerGroupRecord(Group)
 {
     public const short KeyVersion = 6;

@@ -4,7 +4,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>A member's part of the target assignment.</summary>
-internal sealed record TargetRecord(string Group, string MemberId, IReadOnlySet<TopicIdPartition>? Value)
+public sealed record TargetRecord(string Group, string MemberId, IReadOnlySet<TopicIdPartition>? Value)
     : RecordOfMember(Group, MemberId)
 {
     public const short KeyVersion = 7;

@@ -1,4 +1,0 @@
-namespace FlyMQ.Files;
-
-/// <summary>The disk, or the quota on it, is full.</summary>
-public sealed class StorageFullException(string message, Exception? inner = null) : StorageShortageException(message, inner);

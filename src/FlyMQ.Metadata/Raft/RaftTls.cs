@@ -1,6 +1,0 @@
-using System.Net.Security;
-
-namespace FlyMQ.Metadata.Raft;
-
-/// <summary>Both sides of a node's mutual TLS: for connections from other nodes, and for its own to them.</summary>
-public sealed record RaftTls(SslServerAuthenticationOptions Server, SslClientAuthenticationOptions Client);
