@@ -1,5 +1,3 @@
-using FlyMQ.Server.Tests.Releases;
-
 namespace FlyMQ.Aspire.Hosting.Tests;
 
 public sealed class PublicApiTests

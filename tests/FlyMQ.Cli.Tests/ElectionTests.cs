@@ -15,7 +15,7 @@ public sealed class ElectionTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("flymq-cli-");
     private readonly string _secret = ClusterSecret.New();
-    private readonly int _firstPort = Compatibility.Brokers.FreePorts.Take(4);
+    private readonly int _firstPort = FlyMQ.TestKit.Processes.FreePorts.Take(4);
     private readonly IRunningBroker?[] _nodes = new IRunningBroker?[5];
 
     [Fact]

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using FlyMQ.Cli.Parsing;
 using FlyMQ.Cli.Records;
-using FlyMQ.Server.Tests;
 
 namespace FlyMQ.Cli.Tests;
 

@@ -2,8 +2,8 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Cli.Tests;
 

@@ -1,8 +1,8 @@
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Cli.Tests;
 

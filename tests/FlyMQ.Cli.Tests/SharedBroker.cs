@@ -2,11 +2,11 @@ using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

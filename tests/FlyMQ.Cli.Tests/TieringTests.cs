@@ -1,9 +1,9 @@
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
+using FlyMQ.TestKit.Stores;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
 using FlyMQ.Cluster.Tests.Model;
-using FlyMQ.Simulation;
+using FlyMQ.TestKit.Simulating;
 
 namespace FlyMQ.Cluster.Tests;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Cluster.Tests.Model;
 using FlyMQ.Cluster.Tests.Model.Tiering;
-using FlyMQ.Simulation;
+using FlyMQ.TestKit.Simulating;
 using FlyMQ.Tiering;
 using Xunit.Sdk;
 

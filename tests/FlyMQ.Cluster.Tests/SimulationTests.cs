@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Cluster.Tests.Model;
-using FlyMQ.Simulation;
 using FlyMQ.Storage.Journal;
+using FlyMQ.TestKit.Simulating;
 using Xunit.Sdk;
 
 namespace FlyMQ.Cluster.Tests;

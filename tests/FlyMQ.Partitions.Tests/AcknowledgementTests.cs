@@ -1,5 +1,6 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -1,8 +1,9 @@
 using System.Buffers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
-using FlyMQ.Records.Tests;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Bytes;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using FlyMQ.Partitions.Leader;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Partitions.Tests;

@@ -1,6 +1,7 @@
 using CsCheck;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

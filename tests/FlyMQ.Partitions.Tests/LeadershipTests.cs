@@ -2,6 +2,7 @@ using FlyMQ.Base.Files;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

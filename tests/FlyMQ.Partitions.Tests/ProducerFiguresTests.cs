@@ -1,4 +1,5 @@
 using FlyMQ.Protocol;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

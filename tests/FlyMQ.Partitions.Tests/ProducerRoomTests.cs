@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Protocol;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

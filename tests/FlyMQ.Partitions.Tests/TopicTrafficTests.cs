@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using FlyMQ.Protocol;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

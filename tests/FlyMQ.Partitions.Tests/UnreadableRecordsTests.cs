@@ -1,7 +1,8 @@
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Records.Compression;
-using FlyMQ.Records.Tests;
+using FlyMQ.TestKit.Bytes;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

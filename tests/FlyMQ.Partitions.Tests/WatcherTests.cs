@@ -1,4 +1,5 @@
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Partitions.Tests;
 

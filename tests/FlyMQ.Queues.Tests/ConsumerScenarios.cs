@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using FlyMQ.Queues.Tests.Brokers;
 using FlyMQ.Records;
-using FlyMQ.Testing.Tests;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Queues.Tests;
 

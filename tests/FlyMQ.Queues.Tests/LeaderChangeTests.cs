@@ -1,6 +1,6 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Queues.Tests.Brokers;
 using FlyMQ.Testing;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Queues.Tests;
 

@@ -1,5 +1,4 @@
 using FlyMQ.Queues.Tests.Brokers;
-using FlyMQ.Server.Tests;
 using FlyMQ.Testing;
 
 namespace FlyMQ.Queues.Tests;

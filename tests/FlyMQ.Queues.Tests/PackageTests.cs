@@ -1,6 +1,4 @@
 using System.Xml.Linq;
-using FlyMQ.Server.Tests;
-using FlyMQ.Server.Tests.Releases;
 
 namespace FlyMQ.Queues.Tests;
 

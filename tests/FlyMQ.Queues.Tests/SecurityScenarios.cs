@@ -1,5 +1,5 @@
 using FlyMQ.Queues.Tests.Brokers;
-using FlyMQ.Testing.Tests;
+using FlyMQ.TestKit.Telemetry;
 using static FlyMQ.Queues.Tests.Brokers.TestBroker;
 
 namespace FlyMQ.Queues.Tests;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Text;
+using FlyMQ.TestKit.Bytes;
 
 namespace FlyMQ.Records.Tests;
 

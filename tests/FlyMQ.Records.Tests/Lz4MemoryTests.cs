@@ -1,4 +1,5 @@
 using FlyMQ.Records.Compression;
+using FlyMQ.TestKit.Bytes;
 using K4os.Compression.LZ4;
 
 namespace FlyMQ.Records.Tests;

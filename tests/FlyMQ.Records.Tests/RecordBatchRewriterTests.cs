@@ -1,5 +1,6 @@
 using System.Buffers;
 using CsCheck;
+using FlyMQ.TestKit.Bytes;
 
 namespace FlyMQ.Records.Tests;
 

@@ -1,7 +1,8 @@
 using System.IO.Hashing;
 using System.Text;
-using FlyMQ.Records.Compression;
 using CsCheck;
+using FlyMQ.Records.Compression;
+using FlyMQ.TestKit.Bytes;
 using K4os.Compression.LZ4.Encoders;
 using K4os.Compression.LZ4.Streams;
 

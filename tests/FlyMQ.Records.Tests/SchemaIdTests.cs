@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.TestKit.Bytes;
 
 namespace FlyMQ.Records.Tests;
 

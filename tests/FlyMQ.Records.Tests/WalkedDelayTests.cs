@@ -1,4 +1,5 @@
 using System.Text;
+using FlyMQ.TestKit.Bytes;
 
 namespace FlyMQ.Records.Tests;
 

@@ -1,10 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Records;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 using CompressionType = FlyMQ.Records.CompressionType;
 
 namespace FlyMQ.Registry.Tests;

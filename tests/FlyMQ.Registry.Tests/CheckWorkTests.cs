@@ -5,7 +5,7 @@ using FlyMQ.Records;
 using FlyMQ.Registry.RecordChecks;
 using FlyMQ.Schemas;
 using FlyMQ.Schemas.Json;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 
 namespace FlyMQ.Registry.Tests;
 

@@ -3,9 +3,8 @@ using Avro.Generic;
 using Confluent.Kafka;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 
 namespace FlyMQ.Registry.Tests;
 

@@ -1,5 +1,5 @@
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Registry.Tests;
 

@@ -4,10 +4,9 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Testing;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Registry.Tests;
 

@@ -4,8 +4,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.SyncOverAsync;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Schema = Confluent.SchemaRegistry.Schema;
 
 namespace FlyMQ.Registry.Tests;

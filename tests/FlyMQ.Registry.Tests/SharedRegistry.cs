@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Registry.Tests;
 using FlyMQ.Testing;
+using FlyMQ.TestKit.Clients;
 
 [assembly: AssemblyFixture(typeof(SharedRegistry))]
 

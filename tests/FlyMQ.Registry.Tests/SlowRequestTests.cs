@@ -1,12 +1,12 @@
 using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Metadata;
 using FlyMQ.Registry.Routes;
 using FlyMQ.Registry.Store;
 using FlyMQ.Schemas;
 using FlyMQ.Testing;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Registry.Tests;

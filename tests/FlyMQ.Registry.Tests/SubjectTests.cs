@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Registry.Tests;
 

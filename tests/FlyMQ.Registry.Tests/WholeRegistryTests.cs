@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Compatibility.Schemas;
 using FlyMQ.Testing;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using FlyMQ.TestKit.Clients;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 
 namespace FlyMQ.Registry.Tests;
 

@@ -1,4 +1,5 @@
 using FlyMQ.Schemas.Protobuf;
+using FlyMQ.TestKit.SchemaSamples;
 
 namespace FlyMQ.Schemas.Tests;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using FlyMQ.TestKit.SchemaSamples;
 using static FlyMQ.Schemas.Tests.Codecs;
 
 namespace FlyMQ.Schemas.Tests;

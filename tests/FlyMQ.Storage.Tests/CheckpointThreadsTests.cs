@@ -1,5 +1,6 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using FlyMQ.Base.Buffers;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

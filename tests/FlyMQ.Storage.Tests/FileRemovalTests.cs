@@ -1,5 +1,6 @@
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

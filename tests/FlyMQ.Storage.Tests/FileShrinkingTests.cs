@@ -4,7 +4,7 @@ using System.Diagnostics;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Logs;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

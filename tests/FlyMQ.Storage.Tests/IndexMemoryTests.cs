@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

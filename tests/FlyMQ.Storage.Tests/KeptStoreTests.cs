@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Kept;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Storage.Tests;
 

@@ -1,5 +1,5 @@
 using FlyMQ.Records;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Storage.Tests;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Backup;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

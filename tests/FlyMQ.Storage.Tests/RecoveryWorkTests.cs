@@ -3,6 +3,7 @@ using System.Text;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Recovery;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Storage.Tests;

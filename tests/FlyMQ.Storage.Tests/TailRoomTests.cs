@@ -1,7 +1,7 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Journal;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
 using FlyMQ.Storage.Recovery;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,7 +1,7 @@
 using System.Runtime.Versioning;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Storage.Tests;
 

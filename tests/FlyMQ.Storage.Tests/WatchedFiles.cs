@@ -1,4 +1,5 @@
 using FlyMQ.Base.Files;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Storage.Tests;
 

@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using FlyMQ.TestKit.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Testing.Tests;

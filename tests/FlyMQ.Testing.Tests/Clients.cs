@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Testing.Tests;
 

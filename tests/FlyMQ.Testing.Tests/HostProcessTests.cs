@@ -8,7 +8,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Confluent.Kafka;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Testing.Tests;
 

@@ -2,8 +2,6 @@ using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using System.Xml.Linq;
-using FlyMQ.Server.Tests;
-using FlyMQ.Server.Tests.Releases;
 
 namespace FlyMQ.Testing.Tests;
 
@@ -60,7 +58,7 @@ public sealed class PackageTests
     {
         var assemblies = Directory
             .GetFiles(AppContext.BaseDirectory, "FlyMQ.*.dll")
-            .Where(path => !path.EndsWith(".Tests.dll", StringComparison.Ordinal))
+            .Where(path => Path.GetFileName(path) is not ("FlyMQ.Testing.Tests.dll" or "FlyMQ.TestKit.dll"))
             .ToList();
         Assert.Contains(assemblies, path => Path.GetFileName(path) == "FlyMQ.Hosting.dll");
         foreach (var path in assemblies)

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using Confluent.Kafka;
+using FlyMQ.TestKit.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Testing.Tests;

@@ -3,7 +3,6 @@ using FlyMQ.Broker.Requests;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Attribution;
 

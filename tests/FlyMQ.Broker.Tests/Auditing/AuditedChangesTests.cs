@@ -8,6 +8,7 @@ using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Auditing;
 

@@ -9,7 +9,6 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Authorization;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using FlyMQ.Broker.Tests.Dispatch;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 

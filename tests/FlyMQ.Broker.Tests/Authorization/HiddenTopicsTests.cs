@@ -1,9 +1,9 @@
 using System.Net;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Authorization;
 

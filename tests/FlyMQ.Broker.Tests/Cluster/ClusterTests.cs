@@ -3,6 +3,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Cluster;
 

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Configs;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.TestKit.Wire;
 using Config = FlyMQ.Protocol.Messages.Configs.DescribeConfigsResponse.DescribeConfigsResourceResult;
 
 namespace FlyMQ.Broker.Tests.Configs;

@@ -3,10 +3,10 @@ using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Broker.Tests.Data;
 

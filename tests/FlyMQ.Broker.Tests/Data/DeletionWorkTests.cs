@@ -3,11 +3,11 @@ using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
 using FlyMQ.Security.Audit;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Data;

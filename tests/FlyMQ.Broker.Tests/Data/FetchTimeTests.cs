@@ -7,9 +7,9 @@ using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Broker.Tests.Data;
 

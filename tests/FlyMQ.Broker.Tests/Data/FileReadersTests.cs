@@ -7,15 +7,15 @@ using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Logs;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Data;
 

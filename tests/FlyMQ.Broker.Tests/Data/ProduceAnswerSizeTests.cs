@@ -2,7 +2,7 @@ using System.Buffers;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

@@ -5,7 +5,8 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

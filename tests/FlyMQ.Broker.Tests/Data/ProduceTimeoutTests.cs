@@ -1,8 +1,9 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Time.Testing;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

@@ -8,16 +8,17 @@ using FlyMQ.Broker.Tests.Guarding;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Wire;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

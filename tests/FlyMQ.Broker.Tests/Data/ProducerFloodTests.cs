@@ -3,6 +3,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Data;
 

@@ -3,6 +3,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Transactions;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Data;
 

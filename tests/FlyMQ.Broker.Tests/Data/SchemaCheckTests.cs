@@ -3,16 +3,16 @@ using FlyMQ.Broker.Apis.Data;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Leader;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Time.Testing;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

@@ -5,10 +5,10 @@ using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -68,7 +68,7 @@ public sealed class SearchWorkTests
         var context = new RequestContext(Client(1), 7, "client", CancellationToken.None) { Bytes = 1000, Turn = new RequestTurn(turn, new MemoryBudget(freeBytes, takesLargerAlone: false)) };
 
         var answering = new ListOffsetsHandler(all, heavy).HandleAsync(request, context).AsTask();
-        await Running.Until.TrueAsync(() => Task.FromResult(answering.IsCompleted || !turn.CanRead), "the answer, or the end of the turn");
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(() => Task.FromResult(answering.IsCompleted || !turn.CanRead), "the answer, or the end of the turn");
         place.Dispose();
         Assert.Equal(expected, (await answering).Topics[0].Partitions[0].ErrorCode);
         Assert.Equal(expected != ErrorCode.None, log.Lines.Any(line => line.StartsWith("Refusing a search by time from 10.0.0.1:4242: The request cannot wait", StringComparison.Ordinal)));
@@ -123,7 +123,7 @@ public sealed class SearchWorkTests
         };
 
         var answering = new ListOffsetsHandler(all, heavy).HandleAsync(request, new RequestContext(Client(1), 7, "client", CancellationToken.None) { Clock = time }).AsTask();
-        await Running.Until.TrueAsync(() => Task.FromResult(other is { IsCompleted: true }), "the other client's place");
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(() => Task.FromResult(other is { IsCompleted: true }), "the other client's place");
         using (await other!)
         {
             Assert.Equal(searchedAtOnce, searched);

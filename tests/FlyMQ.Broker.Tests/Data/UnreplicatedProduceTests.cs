@@ -5,7 +5,8 @@ using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Data;
 

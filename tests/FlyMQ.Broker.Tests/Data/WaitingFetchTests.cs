@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Data;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Data;
 
@@ -18,7 +19,7 @@ public sealed class WaitingFetchTests(TestBroker broker) : IClassFixture<TestBro
         await reader.SendAsync(Waiting("held", MoreThanBatches), 12);
         for (var i = 0; i < Batches; i++)
         {
-            await writer.AppendAsync("held", Running.Batches.Of(Value(i)));
+            await writer.AppendAsync("held", FlyMQ.TestKit.Wire.Batches.Of(Value(i)));
         }
 
         await broker.SettledAsync(topic);
@@ -34,7 +35,7 @@ public sealed class WaitingFetchTests(TestBroker broker) : IClassFixture<TestBro
         var asked = await reader.SendAsync(Waiting("read-anew", Batches * BatchBytes), 12);
         for (var i = 0; i < Batches; i++)
         {
-            await writer.AppendAsync("read-anew", Running.Batches.Of(Value(i)));
+            await writer.AppendAsync("read-anew", FlyMQ.TestKit.Wire.Batches.Of(Value(i)));
         }
 
         // The settler may have moved some of them meanwhile. One answer ends where the file ends, and the rest is asked for.
@@ -53,8 +54,8 @@ public sealed class WaitingFetchTests(TestBroker broker) : IClassFixture<TestBro
     {
         await using var client = await broker.ConnectAsync();
         await client.CreateAsync("full");
-        await client.AppendAsync("full", Running.Batches.Of("a"));
-        await client.AppendAsync("full", Running.Batches.Of("b"));
+        await client.AppendAsync("full", FlyMQ.TestKit.Wire.Batches.Of("a"));
+        await client.AppendAsync("full", FlyMQ.TestKit.Wire.Batches.Of("b"));
         var request = Waiting("full", minBytes: 1000);
         // Room for one of the two: no wait would bring the other.
         request.Topics[0].Partitions[0].PartitionMaxBytes = 100;

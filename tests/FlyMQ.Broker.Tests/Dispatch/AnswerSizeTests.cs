@@ -1,11 +1,11 @@
 using System.Buffers;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 

@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Requests;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 

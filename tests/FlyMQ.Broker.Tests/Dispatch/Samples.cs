@@ -15,6 +15,7 @@ using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Protocol.Messages.Telemetry;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Protocol.Messages.Transactions;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Dispatch;
 

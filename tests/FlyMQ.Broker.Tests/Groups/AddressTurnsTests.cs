@@ -4,11 +4,11 @@ using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Groups;

@@ -1,10 +1,10 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Groups;
 

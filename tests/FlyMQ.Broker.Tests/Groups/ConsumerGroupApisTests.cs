@@ -8,6 +8,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Groups;
 

@@ -6,7 +6,6 @@ using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Metadata;
@@ -15,6 +14,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -6,7 +6,9 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Topics;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Groups;
 

@@ -1,9 +1,9 @@
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Groups;

@@ -3,10 +3,10 @@ using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Groups;

@@ -1,17 +1,17 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

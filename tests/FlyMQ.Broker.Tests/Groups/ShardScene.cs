@@ -4,11 +4,11 @@ using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Classic;
 using FlyMQ.Coordination.Offsets;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Groups;

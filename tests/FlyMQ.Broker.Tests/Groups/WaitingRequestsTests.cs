@@ -2,10 +2,10 @@ using System.Net;
 using FlyMQ.Broker.Apis.Groups;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Groups;
 

@@ -7,9 +7,10 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Guarding;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using static FlyMQ.Broker.Tests.Guarding.FakeMemory;

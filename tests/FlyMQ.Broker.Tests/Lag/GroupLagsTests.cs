@@ -2,13 +2,13 @@ using System.Buffers;
 using System.Collections.Immutable;
 using FlyMQ.Base.Files;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -401,7 +401,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
         foreach (var end in new[] { 3, 6, 9 })
         {
             Append(orders, 3);
-            await Running.Until.TrueAsync(
+            await FlyMQ.TestKit.Wire.Until.TrueAsync(
                 async () =>
                 {
                     _time.Advance(Arrivals.SaveInterval);

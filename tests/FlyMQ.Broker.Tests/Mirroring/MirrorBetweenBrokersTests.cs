@@ -1,6 +1,4 @@
 using System.Buffers;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
@@ -9,6 +7,7 @@ using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Letters;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Broker.Tests.Mirroring.MirroringBroker;
 
 namespace FlyMQ.Broker.Tests.Mirroring;
@@ -17,8 +16,8 @@ public sealed class MirrorBetweenBrokersTests : IAsyncLifetime
 {
     private MirroringBroker _source = null!;
     private MirroringBroker _target = null!;
-    private Running.Client _there = null!;
-    private Running.Client _here = null!;
+    private FlyMQ.TestKit.Wire.Client _there = null!;
+    private FlyMQ.TestKit.Wire.Client _here = null!;
 
     public async ValueTask InitializeAsync()
     {
@@ -209,7 +208,7 @@ public sealed class MirrorBetweenBrokersTests : IAsyncLifetime
     }
 
     /// <summary>Each batch of the first partition, without its leader epoch.</summary>
-    private static async Task<List<string>> BatchesAsync(Running.Client client)
+    private static async Task<List<string>> BatchesAsync(FlyMQ.TestKit.Wire.Client client)
     {
         var fetched = await client.FetchAsync(Words.Fetch(Topic, 0, maxBytes: 9 << 20, partitionMaxBytes: 9 << 20));
         List<string> batches = [];

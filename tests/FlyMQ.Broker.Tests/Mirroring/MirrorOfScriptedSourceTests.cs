@@ -1,12 +1,11 @@
 using System.Text;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions.Mirroring;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Broker.Tests.Mirroring.MirroringBroker;
 
 namespace FlyMQ.Broker.Tests.Mirroring;
@@ -19,7 +18,7 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
 
     private readonly ScriptedSource _source = new(At(0, "a"), At(1, "b", "c"));
     private MirroringBroker _target = null!;
-    private Running.Client _here = null!;
+    private FlyMQ.TestKit.Wire.Client _here = null!;
 
     public async ValueTask InitializeAsync() => _here = await (_target = await StartAsync()).ConnectAsync();
 

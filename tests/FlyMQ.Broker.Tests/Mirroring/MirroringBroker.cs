@@ -8,6 +8,7 @@ using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Mirroring.Copying;
 using FlyMQ.Mirroring.Source;
 using FlyMQ.Partitions;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using MirrorSource = FlyMQ.Admin.Contracts.MirrorSource;
 
@@ -87,7 +88,7 @@ internal sealed class MirroringBroker : TestBroker
     private protected override TierSettings Change(TierSettings tiers) =>
         tiers with
         {
-            NewStore = static () => new Tests.Tiering.MemoryStore(),
+            NewStore = static () => new FlyMQ.TestKit.Stores.MemoryStore(),
             Options = new TieringOptions { MaxLagMs = 0, CatalogIntervalMs = 10, RoundMs = 10 },
         };
 

@@ -5,7 +5,8 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Records;
 using FlyMQ.Storage;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
 

@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
 

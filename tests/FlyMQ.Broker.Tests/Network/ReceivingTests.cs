@@ -24,7 +24,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using static FlyMQ.Broker.Tests.Running.Words;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
 
@@ -568,7 +568,7 @@ public sealed class ReceivingTests : IDisposable
         _heartbeat.Beat();
         Assert.False(_context!.IsAborted);
         // The answer loop may not have begun to wait for the client yet.
-        await Running.Until.TrueAsync(
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(
             () =>
             {
                 _time.Advance(TimeSpan.FromSeconds(16));

@@ -254,7 +254,7 @@ public sealed class ResponseWriterTests : IDisposable
             client.Shutdown(SocketShutdown.Send);
         }
 
-        await Running.Until.TrueAsync(() => Task.FromResult(Peers.HasGone(server)), "the client's end");
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(() => Task.FromResult(Peers.HasGone(server)), "the client's end");
         var records = new WatchedRecords(8 * ResponseWriter.PieceBytes);
         var writer = WriterTo(PipeWriter.Create(Stream.Null), server, new CancellationToken(canceled: true));
 

@@ -6,11 +6,11 @@ using System.Runtime.InteropServices;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Requests;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Network;

@@ -116,7 +116,7 @@ public class SharedMemoryTests
     public async Task An_address_whose_requests_are_handled_slowly_leaves_room_to_others()
     {
         var greedy = Enumerable.Range(0, 10).Select(_ => Task.Run(() => ReceiveAsync(IPAddress.Loopback, pieces: 40))).ToList();
-        await Running.Until.TrueAsync(() => Task.FromResult(_memory.Waiting > 0 && _memory.Waiting + greedy.Count(request => request.IsCompleted) == 10), "the requests that have to wait");
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(() => Task.FromResult(_memory.Waiting > 0 && _memory.Waiting + greedy.Count(request => request.IsCompleted) == 10), "the requests that have to wait");
         Assert.InRange(_memory.Used, 400, 900);
 
         // More than there is room for at once.
@@ -170,7 +170,7 @@ public class SharedMemoryTests
         var handled = await ReceiveAsync(IPAddress.Loopback, pieces: 40);
         // Ten pieces fill the address's half of the memory. The other six would fit its half of the reserve.
         var large = ReceiveAsync(IPAddress.Loopback, pieces: 16);
-        await Running.Until.TrueAsync(() => Task.FromResult(large.IsCompleted || _memory.Waiting == 1), "the large request at the end of its room");
+        await FlyMQ.TestKit.Wire.Until.TrueAsync(() => Task.FromResult(large.IsCompleted || _memory.Waiting == 1), "the large request at the end of its room");
 
         using (var ordinary = _memory.Begin(IPAddress.Loopback, size: 10))
         {

@@ -4,6 +4,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Network;
 

@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Tests.Running;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Network;
 

@@ -8,7 +8,6 @@ using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tests.Auditing;
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
@@ -18,6 +17,8 @@ using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Security.Audit;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Probing;

@@ -5,7 +5,6 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Security;
-using FlyMQ.Tests;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Broker.Tests.Quotas;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using FlyMQ.Base.Files;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Records;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 
 namespace FlyMQ.Broker.Tests.Running;
 

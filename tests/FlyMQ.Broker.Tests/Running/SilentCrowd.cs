@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Running;
 

@@ -17,6 +17,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using Microsoft.Extensions.Logging;
 

@@ -1,9 +1,9 @@
 using FlyMQ.Broker.Tests.Authorization;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
+using FlyMQ.TestKit.Wire;
 using AclCreation = FlyMQ.Protocol.Messages.Security.CreateAclsRequest.AclCreation;
 
 namespace FlyMQ.Broker.Tests.Security;

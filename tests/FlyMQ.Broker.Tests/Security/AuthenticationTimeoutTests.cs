@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Security.Sasl;
 
 namespace FlyMQ.Broker.Tests.Security;

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Network.Tls;
+using FlyMQ.TestKit.Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

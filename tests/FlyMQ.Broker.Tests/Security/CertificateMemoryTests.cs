@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

@@ -3,7 +3,7 @@ using System.Net;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Broker.Tests.Guarding;
-using FlyMQ.Broker.Tests.Running;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -4,9 +4,9 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Network.Tls;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security;
+using FlyMQ.TestKit.Certificates;
 
 namespace FlyMQ.Broker.Tests.Security;
 

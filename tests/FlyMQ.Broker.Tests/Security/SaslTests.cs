@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Text;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;

@@ -1,7 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

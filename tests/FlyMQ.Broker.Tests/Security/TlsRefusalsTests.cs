@@ -1,8 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol.Messages.Cluster;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

@@ -3,11 +3,12 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Network.Tls;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security;
 using FlyMQ.Security.Certificates;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

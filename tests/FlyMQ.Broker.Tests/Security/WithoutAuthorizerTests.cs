@@ -5,6 +5,7 @@ using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

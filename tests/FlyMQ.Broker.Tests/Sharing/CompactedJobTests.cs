@@ -5,6 +5,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
 
 namespace FlyMQ.Broker.Tests.Sharing;

@@ -1,12 +1,12 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
 using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 

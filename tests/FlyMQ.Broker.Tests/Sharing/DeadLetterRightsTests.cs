@@ -5,7 +5,6 @@ using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Tests.Authorization;
 using FlyMQ.Broker.Tests.Configs;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
@@ -13,6 +12,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Security;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Metadata.Configs.ShareConfigs;
 
 namespace FlyMQ.Broker.Tests.Sharing;

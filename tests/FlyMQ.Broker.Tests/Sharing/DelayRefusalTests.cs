@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

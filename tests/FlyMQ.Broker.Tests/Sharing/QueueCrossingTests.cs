@@ -3,6 +3,7 @@ using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Leaders;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.Broker.Tests.Sharing.QueueSteps;
 using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 

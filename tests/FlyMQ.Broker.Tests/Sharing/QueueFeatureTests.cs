@@ -1,8 +1,8 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Leaders;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;

@@ -6,6 +6,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;

@@ -6,6 +6,7 @@ using FlyMQ.ShareGroups.Leaders;
 using FlyMQ.ShareGroups.Letters;
 using FlyMQ.ShareGroups.Reports;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,9 +1,9 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Transactions;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using static FlyMQ.ShareGroups.Windows.AcknowledgeType;
 
 namespace FlyMQ.Broker.Tests.Sharing;
@@ -290,7 +290,7 @@ public sealed class ShareDeliveryTests(ShareBroker broker) : IClassFixture<Share
             ProducerEpoch = producer.ProducerEpoch,
             BaseSequence = 0,
         };
-        var produce = Running.Words.Produce(
+        var produce = FlyMQ.TestKit.Wire.Words.Produce(
             scene.Topic,
             builder.Append(Batches.NowMs(), null, System.Text.Encoding.UTF8.GetBytes(value)).Build()
         );

@@ -9,6 +9,7 @@ using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 
@@ -166,7 +167,7 @@ internal sealed class ShareScene(TestBroker broker, Client admin, string name, G
         + $"|__dlq.errors.delivery.count:{deliveries}|__dlq.errors.message:{message}";
 
     public async Task<IEnumerable<string>> LettersAsync() =>
-        RecordsOf((await admin.FetchAsync(Running.Words.Fetch(DeadLetterTopic, 0))).Records)
+        RecordsOf((await admin.FetchAsync(FlyMQ.TestKit.Wire.Words.Fetch(DeadLetterTopic, 0))).Records)
             .Select(letter => letter.Text);
 
     public async ValueTask DisposeAsync()

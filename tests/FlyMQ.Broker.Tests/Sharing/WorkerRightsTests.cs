@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Tests.Authorization;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.ShareGroups.Windows;

@@ -4,7 +4,6 @@ using FlyMQ.Broker.ClientMetrics.Otlp;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Records;
 using FlyMQ.Records.Compression;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Broker.Tests.Telemetry;
 

@@ -1,5 +1,4 @@
 using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Tiers;
@@ -7,6 +6,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering.Backups;
 using FlyMQ.Tiering.Formats;
 

@@ -1,4 +1,3 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Sharing;
 using FlyMQ.Broker.Tiering;
 using FlyMQ.Metadata;
@@ -7,6 +6,8 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Stores;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Broker.Tests.Tiering;

@@ -1,7 +1,7 @@
 using Confluent.Kafka;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tests.Sharing;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Wire;
 using ErrorCode = FlyMQ.Protocol.ErrorCode;
 
 namespace FlyMQ.Broker.Tests.Tiering;

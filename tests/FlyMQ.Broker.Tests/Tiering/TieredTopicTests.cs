@@ -3,6 +3,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Replication.Local;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Broker.Tests.Tiering;

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 using CreatableTopic = FlyMQ.Protocol.Messages.Topics.CreateTopicsRequest.CreatableTopic;
 using CreatableTopicResult = FlyMQ.Protocol.Messages.Topics.CreateTopicsResponse.CreatableTopicResult;
 

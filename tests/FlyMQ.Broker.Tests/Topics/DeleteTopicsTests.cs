@@ -2,6 +2,7 @@ using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Topics;
+using FlyMQ.TestKit.Wire;
 using DeleteTopicState = FlyMQ.Protocol.Messages.Topics.DeleteTopicsRequest.DeleteTopicState;
 
 namespace FlyMQ.Broker.Tests.Topics;

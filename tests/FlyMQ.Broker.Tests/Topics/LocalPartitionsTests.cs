@@ -10,6 +10,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

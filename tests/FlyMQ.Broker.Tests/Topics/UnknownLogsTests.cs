@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using FlyMQ.Base.Files;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -9,6 +8,7 @@ using FlyMQ.Partitions;
 using FlyMQ.Records;
 using FlyMQ.Replication.Local;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Topics;

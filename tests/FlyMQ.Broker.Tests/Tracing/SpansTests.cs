@@ -7,7 +7,8 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Storage;
-using static FlyMQ.Broker.Tests.Running.Words;
+using FlyMQ.TestKit.Wire;
+using static FlyMQ.TestKit.Wire.Words;
 
 namespace FlyMQ.Broker.Tests.Tracing;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using FlyMQ.Records;
-using FlyMQ.Records.Tests;
+using FlyMQ.TestKit.Bytes;
 
 namespace FlyMQ.Broker.Tests.Tracing;
 

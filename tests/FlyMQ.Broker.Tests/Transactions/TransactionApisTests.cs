@@ -5,6 +5,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Transactions;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Transactions;
 

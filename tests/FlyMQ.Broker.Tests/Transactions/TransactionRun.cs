@@ -2,9 +2,10 @@ using System.Buffers;
 using FlyMQ.Coordination;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Broker.Tests.Transactions;

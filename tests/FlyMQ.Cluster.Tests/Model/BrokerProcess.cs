@@ -7,7 +7,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Protocol;
 using FlyMQ.Replication;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging;
 using Xunit.Sdk;
 

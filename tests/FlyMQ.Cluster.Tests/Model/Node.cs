@@ -1,6 +1,6 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Cluster.Tests.Model;
 

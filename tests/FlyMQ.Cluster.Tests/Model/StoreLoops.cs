@@ -1,7 +1,7 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Replication.Local;
-using FlyMQ.Simulation;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Simulating;
 
 namespace FlyMQ.Cluster.Tests.Model;
 

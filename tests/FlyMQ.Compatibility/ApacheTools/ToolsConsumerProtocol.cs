@@ -1,8 +1,8 @@
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Results;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.ApacheTools;
 

@@ -1,5 +1,4 @@
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Results;
 using FlyMQ.Compatibility.Scenarios;
 

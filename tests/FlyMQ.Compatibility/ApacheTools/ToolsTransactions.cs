@@ -3,6 +3,7 @@ using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Results;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.ApacheTools;
 

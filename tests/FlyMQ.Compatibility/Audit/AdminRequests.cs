@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Audit;
 

@@ -1,5 +1,5 @@
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Audit;
 

@@ -2,9 +2,9 @@ using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
-using FlyMQ.Security.Tests.Audit;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Audit;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Audit;
 

@@ -2,10 +2,10 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Audit;
 

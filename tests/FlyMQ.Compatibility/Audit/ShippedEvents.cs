@@ -5,8 +5,8 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 

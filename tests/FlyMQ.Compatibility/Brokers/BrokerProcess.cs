@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Brokers;
 

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Deque.AxeCore.Playwright;
 using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Playwright;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 using static Microsoft.Playwright.Assertions;
 using Stored = Confluent.Kafka.Message<byte[], byte[]>;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using FlyMQ.Compatibility.Cluster;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

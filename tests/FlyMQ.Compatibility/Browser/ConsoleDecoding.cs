@@ -1,7 +1,7 @@
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Playwright;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

@@ -1,7 +1,7 @@
 using Deque.AxeCore.Playwright;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

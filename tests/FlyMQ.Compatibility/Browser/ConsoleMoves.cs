@@ -1,6 +1,6 @@
 using Deque.AxeCore.Playwright;
 using FlyMQ.Compatibility.Cluster;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

@@ -1,5 +1,5 @@
 using Deque.AxeCore.Playwright;
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Deque.AxeCore.Playwright;
-using FlyMQ.Compatibility.Schemas;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Playwright;
-using static FlyMQ.Compatibility.Schemas.RegistryClient;
+using static FlyMQ.TestKit.Clients.RegistryClient;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

@@ -4,10 +4,10 @@ using Confluent.Kafka;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Cluster;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
-using FlyMQ.Compatibility.Schemas;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 using static Microsoft.Playwright.Assertions;
 using Stored = Confluent.Kafka.Message<byte[], byte[]>;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using Microsoft.Playwright;
 
 namespace FlyMQ.Compatibility.Browser;

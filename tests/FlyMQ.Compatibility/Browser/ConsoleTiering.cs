@@ -1,4 +1,4 @@
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Stores;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Browser;

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Clients;
 

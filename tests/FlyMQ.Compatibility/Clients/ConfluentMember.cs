@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Clients;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Clients;
 

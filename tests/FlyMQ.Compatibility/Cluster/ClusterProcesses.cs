@@ -1,7 +1,7 @@
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Cluster;
 

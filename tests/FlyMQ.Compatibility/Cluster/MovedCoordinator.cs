@@ -1,7 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Browser;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Cluster;
 

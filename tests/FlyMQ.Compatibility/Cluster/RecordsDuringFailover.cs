@@ -3,8 +3,8 @@ using Confluent.Kafka;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Browser;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Cluster;
 

@@ -2,6 +2,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Cluster;
 

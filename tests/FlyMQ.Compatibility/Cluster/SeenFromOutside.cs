@@ -5,11 +5,11 @@ using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Audit;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Health;
 using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Cluster;
 

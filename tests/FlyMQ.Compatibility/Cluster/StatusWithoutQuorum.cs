@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Browser;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 using static Microsoft.Playwright.Assertions;
 
 namespace FlyMQ.Compatibility.Cluster;

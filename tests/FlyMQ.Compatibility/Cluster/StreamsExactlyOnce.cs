@@ -4,6 +4,7 @@ using Confluent.Kafka;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Cluster;
 

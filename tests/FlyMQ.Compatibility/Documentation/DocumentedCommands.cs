@@ -1,7 +1,7 @@
 using System.Text;
 using FlyMQ.Compatibility.ApacheTools;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Documentation;
 

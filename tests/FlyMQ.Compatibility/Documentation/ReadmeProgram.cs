@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Documentation;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Durability;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Durability;
 

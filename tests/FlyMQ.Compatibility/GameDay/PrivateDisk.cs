@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.GameDay;
 

@@ -1,10 +1,10 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Health;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.GameDay;
 

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Health;
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Limits;
 

@@ -1,6 +1,6 @@
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Limits;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Limits;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Wire;
 using FlyMQ.Queues;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Limits;
 

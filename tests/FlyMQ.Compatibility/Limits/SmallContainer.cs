@@ -6,6 +6,7 @@ using FlyMQ.Compatibility.Hostile;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Processes;
 using static FlyMQ.Compatibility.Wire.RawRequests;
 
 namespace FlyMQ.Compatibility.Limits;

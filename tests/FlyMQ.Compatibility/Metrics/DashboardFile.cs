@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Metrics;
 

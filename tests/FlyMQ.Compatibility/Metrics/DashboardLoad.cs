@@ -1,10 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Security;
 using FlyMQ.Compatibility.Telemetry;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Logins;
 
 namespace FlyMQ.Compatibility.Metrics;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Metrics;
 

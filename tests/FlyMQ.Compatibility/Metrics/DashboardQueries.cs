@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Metrics;
 

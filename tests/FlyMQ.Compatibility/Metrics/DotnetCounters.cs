@@ -5,9 +5,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Traces;
+using FlyMQ.TestKit.Clients;
 using Microsoft.Diagnostics.NETCore.Client;
 
 namespace FlyMQ.Compatibility.Metrics;

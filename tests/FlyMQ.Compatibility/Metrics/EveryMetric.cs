@@ -1,10 +1,11 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Metrics;
 

@@ -1,9 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Metrics;
 

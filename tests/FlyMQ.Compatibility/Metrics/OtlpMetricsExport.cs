@@ -3,9 +3,11 @@ using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.Compatibility.Traces;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Telemetry;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace FlyMQ.Compatibility.Metrics;

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Metrics;
 

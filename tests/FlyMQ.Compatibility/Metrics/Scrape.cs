@@ -1,5 +1,6 @@
 using System.Globalization;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Metrics;
 

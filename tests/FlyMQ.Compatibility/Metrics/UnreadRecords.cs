@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Metrics;
 

@@ -1,5 +1,5 @@
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Security;
+using FlyMQ.TestKit.Logins;
 
 namespace FlyMQ.Compatibility.Mirrors;
 

@@ -6,7 +6,8 @@ using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Cluster;
 using FlyMQ.Compatibility.Processes;
-using FlyMQ.Compatibility.Security;
+using FlyMQ.TestKit.Logins;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Mirrors;
 

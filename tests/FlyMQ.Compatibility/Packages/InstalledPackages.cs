@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Packages;
 

@@ -1,6 +1,6 @@
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Documentation;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Packages;
 

@@ -1,4 +1,5 @@
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Processes;
 

@@ -1,7 +1,6 @@
 using System.Reflection;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Clients;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Results;
 
 namespace FlyMQ.Compatibility.Scenarios;

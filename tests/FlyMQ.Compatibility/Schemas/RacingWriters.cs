@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Compatibility.Cluster;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Compatibility.Schemas;
 

@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
-using FlyMQ.Schemas.Tests;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.SchemaSamples;
 
 namespace FlyMQ.Compatibility.Schemas;
 

@@ -4,8 +4,9 @@ using FlyMQ.Compatibility.Browser;
 using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Cluster;
 using FlyMQ.Compatibility.Processes;
-using FlyMQ.Schemas.Tests;
-using static FlyMQ.Compatibility.Schemas.RecordsClient;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.SchemaSamples;
+using static FlyMQ.TestKit.Clients.RecordsClient;
 
 namespace FlyMQ.Compatibility.Schemas;
 

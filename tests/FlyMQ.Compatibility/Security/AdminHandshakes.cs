@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Logins;
 
 namespace FlyMQ.Compatibility.Security;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Logins;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -2,6 +2,7 @@ using System.Globalization;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 

@@ -2,8 +2,10 @@ using Confluent.Kafka;
 using FlyMQ.Compatibility.ApacheTools;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Logins;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 

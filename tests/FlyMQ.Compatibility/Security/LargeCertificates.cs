@@ -2,7 +2,8 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Logins;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 

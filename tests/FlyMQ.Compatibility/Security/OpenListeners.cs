@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using FlyMQ.Compatibility.Audit;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 

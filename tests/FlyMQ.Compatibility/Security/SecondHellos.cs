@@ -1,5 +1,7 @@
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Logins;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Security;
 

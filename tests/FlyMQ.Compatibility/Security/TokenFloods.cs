@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Wire;
+using FlyMQ.TestKit.Logins;
 
 namespace FlyMQ.Compatibility.Security;
 

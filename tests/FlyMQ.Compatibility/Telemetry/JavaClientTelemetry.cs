@@ -4,6 +4,7 @@ using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Results;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Telemetry;
 

@@ -2,10 +2,11 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Results;
 using FlyMQ.Compatibility.Scenarios;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Telemetry;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Telemetry;
 

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace FlyMQ.Compatibility.Traces;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using Confluent.Kafka;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Traces;
 

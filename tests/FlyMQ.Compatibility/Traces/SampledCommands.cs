@@ -1,7 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Traces;
 

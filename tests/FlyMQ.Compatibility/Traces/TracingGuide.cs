@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Traces;
 

@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using FlyMQ.Metadata.Tests.Raft;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Quorum.Raft;
-using FlyMQ.Tests;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Nodes;

@@ -6,7 +6,6 @@ using FlyMQ.Base.Buffers;
 using FlyMQ.Metadata.Tests.Raft;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Quorum.Raft;
-using FlyMQ.Tests;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 
 namespace FlyMQ.Metadata.Tests.Nodes;

@@ -1,5 +1,5 @@
 using System.Net;
-using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Metadata.Tests.Raft;
 

@@ -6,7 +6,7 @@ using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
 using FlyMQ.Quorum.Raft;
 using FlyMQ.Quorum.Raft.Log;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Metadata.Tests.Raft.TestCluster;
 

@@ -1,4 +1,3 @@
-using FlyMQ.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Metadata.Tests.Raft;

@@ -1,5 +1,5 @@
 using FlyMQ.Base.Files;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Metadata.Tests.Raft;
 

@@ -8,7 +8,7 @@ using FlyMQ.Quorum.Nodes;
 using FlyMQ.Quorum.Raft;
 using FlyMQ.Quorum.Raft.Log;
 using FlyMQ.Quorum.Raft.Voting;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Metadata.Tests.Raft;
 

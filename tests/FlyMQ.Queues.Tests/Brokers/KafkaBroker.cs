@@ -1,4 +1,4 @@
-using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Queues.Tests.Brokers;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using FlyMQ.Server.Tests;
 
 namespace FlyMQ.Queues.Tests.Brokers;
 

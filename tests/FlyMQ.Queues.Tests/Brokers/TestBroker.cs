@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Compatibility.Security;
+using FlyMQ.TestKit.Logins;
 
 namespace FlyMQ.Queues.Tests.Brokers;
 

@@ -1,11 +1,11 @@
 using FlyMQ.Broker.Coordinators;
 using FlyMQ.Coordination;
 using FlyMQ.Partitions;
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Schedules.Control;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Coyote.Specifications;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,5 @@
-using FlyMQ.Partitions.Tests;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Logs;
 using Microsoft.Coyote.Specifications;
 
 namespace FlyMQ.Schedules.Coordinators;

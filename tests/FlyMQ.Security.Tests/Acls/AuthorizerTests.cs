@@ -4,7 +4,6 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Security.Acls;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Security.Tests.Acls;
 

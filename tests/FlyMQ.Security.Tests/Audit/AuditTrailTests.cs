@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Security.Tests.Audit;
 

@@ -1,7 +1,6 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
-using FlyMQ.Storage.Tests;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Security.Tests.Audit;
 

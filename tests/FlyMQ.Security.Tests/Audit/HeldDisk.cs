@@ -1,5 +1,5 @@
 using FlyMQ.Base.Files;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Security.Tests.Audit;
 

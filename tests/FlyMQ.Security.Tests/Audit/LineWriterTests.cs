@@ -5,6 +5,7 @@ using System.Text.Json;
 using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Writing;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Security.Tests.Audit;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using FlyMQ.Security.Audit;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Security.Tests.Audit;
 

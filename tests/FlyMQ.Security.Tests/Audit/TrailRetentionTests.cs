@@ -1,6 +1,6 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

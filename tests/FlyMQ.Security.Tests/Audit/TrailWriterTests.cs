@@ -3,7 +3,8 @@ using System.Text;
 using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Writing;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Telemetry;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Security.Tests.Audit;

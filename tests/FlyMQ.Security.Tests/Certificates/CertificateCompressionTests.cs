@@ -1,5 +1,4 @@
 using FlyMQ.Security.Certificates;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Security.Tests.Certificates;
 

@@ -6,11 +6,11 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Client;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Certificates;
+using FlyMQ.TestKit.Certificates;
 
 namespace FlyMQ.Server.Tests.Access;
 
@@ -85,7 +85,7 @@ public sealed partial class MachineAuthoritiesTests : IDisposable
         }
     }
 
-    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
+    private static int FreePort() => FlyMQ.TestKit.Processes.FreePorts.Take(1);
 
     [GeneratedRegex(@"Ready after .*:(\d+)\n")]
     private static partial Regex Ready();

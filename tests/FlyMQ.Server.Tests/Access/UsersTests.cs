@@ -115,7 +115,7 @@ public sealed class UsersTests : IDisposable
         throw new TimeoutException($"The node has not learned of {user}.");
     }
 
-    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
+    private static int FreePort() => FlyMQ.TestKit.Processes.FreePorts.Take(1);
 
     private Task<IRunningBroker> StartAsync(int node, params (string, string)[] more) =>
         BrokerHost

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using FlyMQ.Broker.Tests.Security;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Server.Commands;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.S3;
 

@@ -33,7 +33,7 @@ internal static class ConfigCheck
         Assert.StartsWith($"flymq: 1 problem in the configuration:\n  {key} = ", told);
         Assert.Contains(reason, told);
         Assert.DoesNotContain("hunter2", told);
-        Assert.DoesNotContain(FlyMQ.Tests.LocalStore.Secret, told);
+        Assert.DoesNotContain(FlyMQ.TestKit.Stores.LocalStore.Secret, told);
     }
 
     private static bool IsOtherWarning(string line) =>

@@ -1,7 +1,6 @@
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Tiering;
 using FlyMQ.Hosting.Buckets;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Stores;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using Microsoft.Extensions.Time.Testing;
 

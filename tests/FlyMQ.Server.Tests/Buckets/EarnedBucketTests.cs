@@ -1,6 +1,6 @@
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Running;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Mending;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Tiers;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using FlyMQ.Base.Files;
 using FlyMQ.Hosting.Buckets;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
 using FlyMQ.Tiering;
 using Microsoft.Extensions.Time.Testing;
 

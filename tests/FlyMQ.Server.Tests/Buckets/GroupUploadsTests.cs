@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Broker.Tiering;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering.Formats;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -4,7 +4,7 @@ using FlyMQ.Hosting.Buckets;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Tests.Options;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -1,9 +1,9 @@
 using System.Text;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Records;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering.Catalogs;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Restoring;

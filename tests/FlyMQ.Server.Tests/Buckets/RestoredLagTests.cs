@@ -1,6 +1,5 @@
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

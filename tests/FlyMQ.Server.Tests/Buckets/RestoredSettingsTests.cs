@@ -1,9 +1,9 @@
 using System.Text;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata;
 using FlyMQ.Records;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Formats;
 

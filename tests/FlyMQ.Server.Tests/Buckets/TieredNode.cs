@@ -2,8 +2,6 @@ using System.Net;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
@@ -12,12 +10,14 @@ using FlyMQ.Observability.Health;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Server.Tests.Options;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Catalogs;
 using FlyMQ.Tiering.Restoring;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Wire = FlyMQ.Broker.Tests.Running.Client;
+using Wire = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

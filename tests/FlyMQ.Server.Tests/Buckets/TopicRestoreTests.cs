@@ -1,12 +1,11 @@
 using System.Text;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Tiers;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Quorum.Nodes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Buckets;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using FlyMQ.Broker.Tests.Tiering;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Tiering;
 
 namespace FlyMQ.Server.Tests.Buckets;

@@ -2,12 +2,11 @@ using System.Collections.Immutable;
 using System.Text;
 using Confluent.Kafka;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Metadata;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering.Formats;
 using FlyMQ.Tiering.Restoring;
 

@@ -1,10 +1,10 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Broker.Network;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Observability.Health;
 using FlyMQ.Server.Commands;
 using FlyMQ.Server.Tests.Health;
+using FlyMQ.TestKit.Processes;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Commands;

@@ -1,5 +1,4 @@
 using FlyMQ.Observability.Prometheus;
-using FlyMQ.Tests;
 using Microsoft.Extensions.Primitives;
 
 namespace FlyMQ.Server.Tests.Exporters;

@@ -4,7 +4,6 @@ using FlyMQ.Broker.Metrics;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Prometheus;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Server.Tests.Exporters;
 

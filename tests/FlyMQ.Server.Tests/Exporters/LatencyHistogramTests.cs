@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using CsCheck;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
 
 namespace FlyMQ.Server.Tests.Exporters;
 

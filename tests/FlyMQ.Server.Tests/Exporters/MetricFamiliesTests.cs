@@ -1,8 +1,8 @@
 using System.Reflection;
 using FlyMQ.Admin.Api;
 using FlyMQ.Broker.Metrics;
-using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Observability.Metrics;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Server.Tests.Exporters;
 

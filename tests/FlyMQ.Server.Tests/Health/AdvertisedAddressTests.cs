@@ -1,6 +1,6 @@
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Health;
 

@@ -5,7 +5,7 @@ using FlyMQ.Broker.Network;
 using FlyMQ.Observability.Health;
 using FlyMQ.Quorum.Raft;
 using FlyMQ.Storage;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Health.Facts;
 

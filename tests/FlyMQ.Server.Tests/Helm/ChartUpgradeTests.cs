@@ -1,4 +1,4 @@
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Helm;
 

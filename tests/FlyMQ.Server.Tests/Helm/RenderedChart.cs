@@ -1,5 +1,5 @@
 using System.Text;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using YamlDotNet.RepresentationModel;
 
 namespace FlyMQ.Server.Tests.Helm;

@@ -1,6 +1,6 @@
 using System.Net;
-using FlyMQ.Broker.Tests.Security;
 using FlyMQ.Hosting.Options;
+using FlyMQ.TestKit.Certificates;
 
 namespace FlyMQ.Server.Tests.Options;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Releases;
 

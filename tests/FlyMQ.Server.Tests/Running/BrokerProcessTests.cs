@@ -309,7 +309,7 @@ public sealed class BrokerProcessTests : IDisposable
         Assert.Contains($"Port {port} (health.listen) is in use by another process", log, StringComparison.Ordinal);
     }
 
-    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
+    private static int FreePort() => FlyMQ.TestKit.Processes.FreePorts.Take(1);
 
     private async Task<(int Code, string Log)> Run(BrokerOptions options, StartBroker start, string? notifySocket = null)
     {

@@ -1,11 +1,10 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Server.Tests.Options;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -60,8 +59,8 @@ public sealed class ClockJumpTests : IDisposable
         Assert.Equal(0, (await client.ListOffsetAsync("young", -2)).Offset);
     }
 
-    private static async Task<FlyMQ.Broker.Tests.Running.Client> ConnectAsync(IRunningBroker broker) =>
-        await FlyMQ.Broker.Tests.Running.Client.ConnectAsync(
+    private static async Task<FlyMQ.TestKit.Wire.Client> ConnectAsync(IRunningBroker broker) =>
+        await FlyMQ.TestKit.Wire.Client.ConnectAsync(
             new(System.Net.IPAddress.Loopback, broker.Listeners[0].Advertised.Port)
         );
 

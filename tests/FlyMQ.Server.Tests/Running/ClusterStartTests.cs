@@ -83,7 +83,7 @@ public sealed class ClusterStartTests : IDisposable
         async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<StartException>(() => StartAsync(4))).Message;
     }
 
-    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
+    private static int FreePort() => FlyMQ.TestKit.Processes.FreePorts.Take(1);
 
     private string FolderOf(int node) => Path.Combine(_folder.Path, $"{node}");
 

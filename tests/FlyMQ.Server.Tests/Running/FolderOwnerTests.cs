@@ -1,8 +1,8 @@
 using FlyMQ.Admin.Contracts;
 using FlyMQ.Base.Files;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Running;
 

@@ -1,7 +1,7 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Metadata;
 using FlyMQ.Replication.Local;
-using FlyMQ.Storage.Tests;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Server.Tests.Running;
 

@@ -1,5 +1,3 @@
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
@@ -7,7 +5,8 @@ using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Tests.Admin.Routes;
-using KafkaClient = FlyMQ.Broker.Tests.Running.Client;
+using FlyMQ.TestKit.Wire;
+using KafkaClient = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Running;
 
@@ -24,7 +23,7 @@ public sealed class OfflinePartitionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         int[] ids = [1, 2, 3];
-        var nodes = string.Join(',', ids.Select(id => $"{id}=127.0.0.1:{Compatibility.Brokers.FreePorts.Take(1)}"));
+        var nodes = string.Join(',', ids.Select(id => $"{id}=127.0.0.1:{FlyMQ.TestKit.Processes.FreePorts.Take(1)}"));
         var secret = ClusterSecret.New();
         var started = await Task.WhenAll(
             ids.Select(id =>

@@ -1,13 +1,12 @@
 using System.Globalization;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Observability.Health;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Replication.Local;
 using FlyMQ.Server.Tests.Options;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Tests.Running;
@@ -19,7 +18,7 @@ public sealed class OldSnapshotTests : ILoggerProvider
     private readonly string _secret = ClusterSecret.New();
     private readonly string _nodes = string.Join(
         ',',
-        Enumerable.Range(1, 3).Select(id => $"{id}=127.0.0.1:{Compatibility.Brokers.FreePorts.Take(1)}")
+        Enumerable.Range(1, 3).Select(id => $"{id}=127.0.0.1:{FlyMQ.TestKit.Processes.FreePorts.Take(1)}")
     );
 
     private string GenerationPath => Path.Combine(_folder.Path, "3", GenerationFile.Name);

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text;
 using FlyMQ.Base.Files;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
@@ -12,8 +11,9 @@ using FlyMQ.Observability.Health;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Groups;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging;
-using Connection = FlyMQ.Broker.Tests.Running.Client;
+using Connection = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Running;
 

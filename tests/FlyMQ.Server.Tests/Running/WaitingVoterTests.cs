@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Quorum.Nodes;
 using FlyMQ.Server.Running;
+using FlyMQ.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Server.Tests.Running;

@@ -2,7 +2,8 @@ using FlyMQ.Base.Files;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Audit.Reading;
 using FlyMQ.Security.Audit.Writing;
-using FlyMQ.Simulation.Disk;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Simulating;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Simulation.Audit;

@@ -1,8 +1,8 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.TestKit.Disks;
 using static FlyMQ.Simulation.Compaction.CompactedLog;
 
 namespace FlyMQ.Simulation.Compaction;

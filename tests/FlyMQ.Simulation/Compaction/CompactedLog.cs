@@ -1,11 +1,11 @@
 using System.Buffers;
 using FlyMQ.Base.Clocks;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Simulation.Storage;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Simulating;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

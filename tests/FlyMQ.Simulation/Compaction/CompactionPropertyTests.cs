@@ -1,3 +1,5 @@
+using FlyMQ.TestKit.Simulating;
+
 namespace FlyMQ.Simulation.Compaction;
 
 /// <summary>The cleaner against a map of keys, seed by seed (<see cref="Seeds"/>).</summary>

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Simulation.Compaction;
 

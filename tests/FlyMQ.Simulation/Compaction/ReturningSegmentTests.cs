@@ -1,7 +1,7 @@
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 
 namespace FlyMQ.Simulation.Compaction;
 

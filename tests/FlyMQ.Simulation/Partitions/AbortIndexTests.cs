@@ -4,6 +4,7 @@ using FlyMQ.Partitions.Transactions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Storage.Compaction;
+using FlyMQ.TestKit.Simulating;
 
 namespace FlyMQ.Simulation.Partitions;
 

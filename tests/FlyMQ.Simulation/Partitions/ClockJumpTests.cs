@@ -4,9 +4,8 @@ using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 using FlyMQ.Simulation.Compaction;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -3,9 +3,9 @@ using FlyMQ.Partitions;
 using FlyMQ.Partitions.Follower;
 using FlyMQ.Partitions.Replication;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Simulation.Storage;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Simulation.Partitions;

@@ -3,8 +3,8 @@ using FlyMQ.Base.Files;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

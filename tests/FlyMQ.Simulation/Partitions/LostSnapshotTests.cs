@@ -2,9 +2,9 @@ using System.Buffers;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Simulating;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

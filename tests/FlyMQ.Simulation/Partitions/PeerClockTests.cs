@@ -1,5 +1,4 @@
 using FlyMQ.Base.Clocks;
-using FlyMQ.Tests;
 using Microsoft.Extensions.Time.Testing;
 
 namespace FlyMQ.Simulation.Partitions;

@@ -1,7 +1,7 @@
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
 using FlyMQ.Storage.Journal;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Simulation.Storage;

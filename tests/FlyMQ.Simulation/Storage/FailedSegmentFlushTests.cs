@@ -1,5 +1,6 @@
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Simulating;
 using static FlyMQ.Simulation.Storage.SmallStore;
 
 namespace FlyMQ.Simulation.Storage;

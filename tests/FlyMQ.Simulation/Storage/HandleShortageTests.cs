@@ -1,8 +1,8 @@
 using System.Buffers;
 using FlyMQ.Base.Files;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Simulation.Storage;

@@ -1,4 +1,5 @@
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Simulating;
 
 namespace FlyMQ.Simulation.Storage;
 

@@ -1,7 +1,8 @@
 using System.Buffers;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
+using FlyMQ.TestKit.Simulating;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

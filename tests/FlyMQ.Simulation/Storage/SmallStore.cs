@@ -1,7 +1,7 @@
 using System.Buffers;
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace FlyMQ.Simulation.Storage;

@@ -1,6 +1,6 @@
 using FlyMQ.Records;
-using FlyMQ.Simulation.Disk;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Disks;
 using static FlyMQ.Simulation.Storage.SmallStore;
 
 namespace FlyMQ.Simulation.Storage;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using FlyMQ.Verification.Faults;
 using FlyMQ.Verification.Running;
 using FlyMQ.Verification.Wire;

@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 

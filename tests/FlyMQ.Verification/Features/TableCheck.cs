@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 using FlyMQ.Verification.Model;
 
 namespace FlyMQ.Verification.Features;

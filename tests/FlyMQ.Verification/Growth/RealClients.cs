@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 using FlyMQ.Verification.Model;
 using FlyMQ.Verification.Running;
 

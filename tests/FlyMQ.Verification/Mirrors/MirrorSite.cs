@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using FlyMQ.Broker.Tests.Security;
-using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Processes;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Growth;
 using FlyMQ.Verification.Running;

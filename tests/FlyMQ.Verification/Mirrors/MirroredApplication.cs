@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Verification.Mirrors;
 

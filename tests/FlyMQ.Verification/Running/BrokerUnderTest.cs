@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using FlyMQ.Compatibility.Brokers;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Verification.Running;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using FlyMQ.Compatibility.Processes;
+using FlyMQ.TestKit.Processes;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Running;
 

@@ -1,7 +1,7 @@
 using Confluent.Kafka;
-using FlyMQ.Broker.Tests.Security;
-using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Processes;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Mirrors;
 using FlyMQ.Verification.Mirrors.Shop;

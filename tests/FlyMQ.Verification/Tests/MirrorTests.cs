@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
-using FlyMQ.Broker.Tests.Security;
+using FlyMQ.TestKit.Certificates;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Mirrors;
 using static FlyMQ.Verification.Mirrors.MirroredApplication;

@@ -1,5 +1,5 @@
-using FlyMQ.Compatibility.Clients;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Clients;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Verification.Features;
 using FlyMQ.Verification.Running;
 

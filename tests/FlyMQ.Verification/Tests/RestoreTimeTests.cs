@@ -7,7 +7,7 @@ using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Data;
 using FlyMQ.Protocol.Messages.Topics;
 using FlyMQ.Records;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Running;

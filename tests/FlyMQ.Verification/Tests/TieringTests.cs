@@ -1,7 +1,7 @@
 using System.Globalization;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
-using FlyMQ.Tests;
+using FlyMQ.TestKit.Stores;
 using FlyMQ.Verification.Actors;
 using FlyMQ.Verification.Clusters;
 using FlyMQ.Verification.Model;

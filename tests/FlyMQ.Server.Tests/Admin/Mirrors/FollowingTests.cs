@@ -1,7 +1,7 @@
 using Confluent.Kafka;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

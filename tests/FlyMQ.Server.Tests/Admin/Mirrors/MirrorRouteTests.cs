@@ -1,7 +1,7 @@
 using System.Text;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Mirroring.Rules;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Server.Tests.Admin.Queues;
-using Wire = FlyMQ.Broker.Tests.Running.Client;
+using FlyMQ.TestKit.Wire;
+using Wire = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -1,9 +1,8 @@
 using System.Net;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Server.Tests.Buckets;
-using Wire = FlyMQ.Broker.Tests.Running.Client;
+using FlyMQ.TestKit.Wire;
+using Wire = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

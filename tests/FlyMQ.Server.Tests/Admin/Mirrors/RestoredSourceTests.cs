@@ -1,7 +1,7 @@
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Server.Tests.Admin.Queues;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

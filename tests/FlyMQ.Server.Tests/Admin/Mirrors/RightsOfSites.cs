@@ -1,10 +1,10 @@
 using System.Net;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Security;
 using FlyMQ.Security.Acls;
 using FlyMQ.Server.Tests.Access;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

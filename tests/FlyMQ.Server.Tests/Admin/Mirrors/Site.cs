@@ -28,7 +28,7 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>The address of the listener that needs a login.</summary>
     public string Guarded => $"127.0.0.1:{GuardedPort}";
 
-    public int GuardedPort { get; } = Compatibility.Brokers.FreePorts.Take(1);
+    public int GuardedPort { get; } = FlyMQ.TestKit.Processes.FreePorts.Take(1);
 
     /// <summary>The clock of the next start.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;

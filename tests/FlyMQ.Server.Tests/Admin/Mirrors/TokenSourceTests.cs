@@ -1,7 +1,7 @@
 using System.Text;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Compatibility.Security;
 using FlyMQ.Server.Tests.Exporters;
+using FlyMQ.TestKit.Logins;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 

@@ -49,7 +49,7 @@ internal sealed class TwoBrokers : IAsyncDisposable
 
     /// <summary>Waits until a group has these offsets in the copy.</summary>
     public Task CommittedAsync(string group, params long[] offsets) =>
-        Broker.Tests.Running.Until.TrueAsync(
+        FlyMQ.TestKit.Wire.Until.TrueAsync(
             async () => (await Copy.Kafka.CommittedAsync(group)).SequenceEqual(offsets),
             $"{group} at {string.Join(", ", offsets)}"
         );

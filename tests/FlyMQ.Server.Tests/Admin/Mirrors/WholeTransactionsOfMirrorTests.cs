@@ -3,12 +3,11 @@ using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Tests.Running;
-using FlyMQ.Broker.Tests.Transactions;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.Server.Tests.Buckets;
+using FlyMQ.TestKit.Wire;
 using FlyMQ.Tiering.Mending;
-using Wire = FlyMQ.Broker.Tests.Running.Client;
+using Wire = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Mirrors;
 

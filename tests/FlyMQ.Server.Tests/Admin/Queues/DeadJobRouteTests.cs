@@ -1,8 +1,8 @@
 using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Queues;
 

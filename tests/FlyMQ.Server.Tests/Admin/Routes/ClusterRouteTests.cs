@@ -158,5 +158,5 @@ public sealed class ClusterRouteTests(SharedBroker shared)
         }
     }
 
-    private static int FreePort() => Compatibility.Brokers.FreePorts.Take(1);
+    private static int FreePort() => FlyMQ.TestKit.Processes.FreePorts.Take(1);
 }

@@ -1,6 +1,6 @@
 using System.Text;
 using Confluent.Kafka;
-using FlyMQ.Compatibility.Clients;
+using FlyMQ.TestKit.Clients;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -1,7 +1,6 @@
-using FlyMQ.Compatibility.Brokers;
-using FlyMQ.Compatibility.Processes;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Quorum.Nodes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

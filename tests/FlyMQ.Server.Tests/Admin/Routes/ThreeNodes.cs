@@ -1,7 +1,7 @@
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Quorum.Nodes;
+using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

@@ -2,15 +2,15 @@ using System.Net;
 using Confluent.Kafka;
 using FlyMQ.Admin.Contracts;
 using FlyMQ.Broker.Logging;
-using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Protocol.Messages.Groups;
 using FlyMQ.Server.Tests.Admin.Mirrors;
 using FlyMQ.Server.Tests.Buckets;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using static FlyMQ.Server.Tests.Admin.Routes.SharedBroker;
-using Wire = FlyMQ.Broker.Tests.Running.Client;
+using Wire = FlyMQ.TestKit.Wire.Client;
 
 namespace FlyMQ.Server.Tests.Admin.Routes;
 

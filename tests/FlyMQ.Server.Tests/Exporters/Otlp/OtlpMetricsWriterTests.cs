@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using FlyMQ.Broker.Metrics;
-using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Storage;
+using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Server.Tests.Exporters.Otlp;
 

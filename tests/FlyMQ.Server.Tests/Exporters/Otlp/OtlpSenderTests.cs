@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Net;
-using FlyMQ.Compatibility.Metrics;
-using FlyMQ.Compatibility.Traces;
 using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
+using FlyMQ.TestKit.Telemetry;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

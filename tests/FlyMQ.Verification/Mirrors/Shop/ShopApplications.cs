@@ -1,8 +1,8 @@
 using System.Text;
 using Confluent.Kafka;
 using Confluent.SchemaRegistry.Serdes;
-using FlyMQ.Compatibility.Clients;
 using FlyMQ.Queues;
+using FlyMQ.TestKit.Clients;
 using GenericRecord = Avro.Generic.GenericRecord;
 
 namespace FlyMQ.Verification.Mirrors.Shop;
