@@ -87,7 +87,7 @@ not_installed() {
 install_clients() { eng/debian-packages.sh "${needs[@]}" || not_installed "a package of Debian"; }
 # A tool of .NET's that the documentation names, in a folder of its own beside the build's.
 install_tools() {
-  command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 10.0.750501 --tool-path artifacts/tools > /dev/null \
+  command -v dotnet-counters > /dev/null || dotnet tool install dotnet-counters --version 11.0.756701 --tool-path artifacts/tools > /dev/null \
     || not_installed dotnet-counters
 }
 # Installs packages from conda-forge into artifacts/$1, unless all programs in $2 are there. Further arguments are the packages.
