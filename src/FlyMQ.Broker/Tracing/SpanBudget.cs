@@ -1,3 +1,5 @@
+using FlyMQ.Files.Limits;
+
 namespace FlyMQ.Broker.Tracing;
 
 /// <summary>
@@ -7,8 +9,8 @@ namespace FlyMQ.Broker.Tracing;
 public sealed class SpanBudget(int perSecond, TimeProvider time)
 {
     private readonly Lock _gate = new();
-    private double _left = perSecond;
-    private long _filledAt = time.GetTimestamp();
+    private readonly long _began = time.GetTimestamp();
+    private TokenBucket _left = TokenBucket.Full;
     private long _refused;
 
     /// <summary>Spans that were wanted and not made.</summary>
@@ -19,7 +21,8 @@ public sealed class SpanBudget(int perSecond, TimeProvider time)
     {
         lock (_gate)
         {
-            _left = Math.Min(perSecond, _left + spans);
+            // The next refill cuts off what exceeds the limit.
+            _left = _left.Less(-spans);
         }
     }
 
@@ -30,12 +33,10 @@ public sealed class SpanBudget(int perSecond, TimeProvider time)
     {
         lock (_gate)
         {
-            var now = time.GetTimestamp();
-            _left = Math.Min(perSecond, _left + (time.GetElapsedTime(_filledAt, now).TotalSeconds * perSecond));
-            _filledAt = now;
-            if (_left >= spans)
+            _left = _left.Refilled(perSecond, max: perSecond, time.GetElapsedTime(_began));
+            if (_left.Tokens >= spans)
             {
-                _left -= spans;
+                _left = _left.Less(spans);
                 return true;
             }
         }

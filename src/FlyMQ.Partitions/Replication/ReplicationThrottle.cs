@@ -1,3 +1,5 @@
+using FlyMQ.Files.Limits;
+
 namespace FlyMQ.Partitions.Replication;
 
 /// <summary>
@@ -10,9 +12,9 @@ public sealed class ReplicationThrottle(TimeProvider time)
     private static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
+    private readonly long _began = time.GetTimestamp();
     private long? _bytesPerSecond;
-    private double _bytes;
-    private long _refilledAt;
+    private TokenBucket _bytes;
 
     /// <param name="bytesPerSecond">Null for no limit.</param>
     public void SetRate(long? bytesPerSecond)
@@ -21,7 +23,7 @@ public sealed class ReplicationThrottle(TimeProvider time)
         {
             if (_bytesPerSecond != bytesPerSecond)
             {
-                (_bytesPerSecond, _bytes, _refilledAt) = (bytesPerSecond, 0, time.GetTimestamp());
+                (_bytesPerSecond, _bytes) = (bytesPerSecond, new TokenBucket(Tokens: 0, time.GetElapsedTime(_began)));
             }
         }
     }
@@ -36,13 +38,13 @@ public sealed class ReplicationThrottle(TimeProvider time)
                 return int.MaxValue;
             }
 
-            var now = time.GetTimestamp();
-            if (time.GetElapsedTime(_refilledAt, now) is var elapsed && elapsed >= RefillInterval)
+            var now = time.GetElapsedTime(_began);
+            if (now - _bytes.RefilledAt >= RefillInterval)
             {
-                (_bytes, _refilledAt) = (Math.Min(rate, _bytes + (rate * elapsed.TotalSeconds)), now);
+                _bytes = _bytes.Refilled(rate, max: rate, now);
             }
 
-            return (int)Math.Clamp(_bytes, 0, int.MaxValue);
+            return (int)Math.Clamp(_bytes.Tokens, 0, int.MaxValue);
         }
     }
 
@@ -50,7 +52,7 @@ public sealed class ReplicationThrottle(TimeProvider time)
     {
         lock (_gate)
         {
-            _bytes -= bytes;
+            _bytes = _bytes.Less(bytes);
         }
     }
 }

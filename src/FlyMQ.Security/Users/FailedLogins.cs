@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using FlyMQ.Files.Limits;
 using FlyMQ.Security.Sasl;
 
 namespace FlyMQ.Security.Users;
@@ -19,12 +20,13 @@ public sealed class FailedLogins(TimeProvider time)
     private static readonly Allowance OfPair = new(20, 1), OfMany = new(100, 5);
 
     private readonly Lock _lock = new();
+    private readonly long _began = time.GetTimestamp();
     private readonly Dictionary<(IPAddress? Address, string? User), Tally> _tallies = [];
 
     /// <summary>How long the address has to wait before it may try this user; zero when it may now.</summary>
     public TimeSpan WaitOf(IPAddress address, string user)
     {
-        var now = time.GetTimestamp();
+        var now = time.GetElapsedTime(_began);
         var network = NetworkOf(address);
         lock (_lock)
         {
@@ -73,7 +75,7 @@ public sealed class FailedLogins(TimeProvider time)
     /// <param name="mark">A keyed hash of the password, by which a repetition is recognised. Null if the password is not known to be wrong.</param>
     public void Failed(IPAddress address, string user, long? mark)
     {
-        var now = time.GetTimestamp();
+        var now = time.GetElapsedTime(_began);
         var network = NetworkOf(address);
         lock (_lock)
         {
@@ -90,26 +92,26 @@ public sealed class FailedLogins(TimeProvider time)
 
     public void Succeeded(IPAddress address, string user)
     {
-        var now = time.GetTimestamp();
+        var now = time.GetElapsedTime(_began);
         var key = (NetworkOf(address), user);
         lock (_lock)
         {
             var before = _tallies.GetValueOrDefault(key);
-            Keep(key, new Tally(Spent(before, AllowanceOf(before), now), now, HasLoggedIn: true, before?.Marks ?? []));
+            Keep(key, new Tally(new(-Spent(before, AllowanceOf(before), now), now), HasLoggedIn: true, before?.Marks ?? []));
         }
     }
 
     private static Allowance AllowanceOf(Tally? pair) => pair is { HasLoggedIn: true } ? OfMany : OfPair;
 
-    private void Count((IPAddress?, string?) key, Allowance allowance, long now, long? mark)
+    private void Count((IPAddress?, string?) key, Allowance allowance, TimeSpan now, long? mark)
     {
         var before = _tallies.GetValueOrDefault(key);
         ImmutableArray<long> marks = mark is { } newest ? [newest, .. (before?.Marks ?? []).Take(MaxMarks - 1)] : before?.Marks ?? [];
-        Keep(key, new Tally(Math.Min(allowance.Max, Spent(before, allowance, now) + 1), now, before?.HasLoggedIn ?? false, marks));
+        Keep(key, new Tally(new(-Math.Min(allowance.Max, Spent(before, allowance, now) + 1), now), before?.HasLoggedIn ?? false, marks));
     }
 
-    private double Spent(Tally? tally, Allowance allowance, long now) =>
-        tally is null ? 0 : Math.Max(0, tally.Spent - (time.GetElapsedTime(tally.Last, now).TotalSeconds * allowance.PerSecond));
+    private static double Spent(Tally? tally, Allowance allowance, TimeSpan now) =>
+        tally is null ? 0 : -tally.Failures.Refilled(allowance.PerSecond, max: 0, now).Tokens;
 
     private void Keep((IPAddress?, string?) key, Tally tally)
     {
@@ -123,9 +125,9 @@ public sealed class FailedLogins(TimeProvider time)
 
     private void ForgetOlderHalf()
     {
-        var times = _tallies.Values.Select(t => t.Last).Order().ToList();
+        var times = _tallies.Values.Select(t => t.Failures.RefilledAt).Order().ToList();
         var middle = times[times.Count / 2];
-        foreach (var key in _tallies.Where(t => t.Value.Last <= middle).Select(t => t.Key).ToList())
+        foreach (var key in _tallies.Where(t => t.Value.Failures.RefilledAt <= middle).Select(t => t.Key).ToList())
         {
             _tallies.Remove(key);
         }
@@ -149,9 +151,9 @@ public sealed class FailedLogins(TimeProvider time)
         return new IPAddress(bytes);
     }
 
-    /// <param name="Spent">The failures that still counted at the time <paramref name="Last"/>. They expire at the rate of the allowance.</param>
+    /// <param name="Failures">Its debt is the failures that still count. They expire at the rate of the allowance.</param>
     /// <param name="Marks">The hashes of the last wrong passwords, the newest first.</param>
-    private sealed record Tally(double Spent, long Last, bool HasLoggedIn, ImmutableArray<long> Marks);
+    private sealed record Tally(TokenBucket Failures, bool HasLoggedIn, ImmutableArray<long> Marks);
 
     /// <param name="Max">The failures that are allowed without a wait.</param>
     /// <param name="PerSecond">The failures that expire each second.</param>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using FlyMQ.Files.Limits;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Server.Logging;
@@ -30,25 +31,25 @@ internal sealed class RepeatedLines
         }
 
         ref var kind = ref CollectionsMarshal.GetValueRefOrAddDefault(_kinds, (entry.Category, entry.Event.Id), out var isKnown);
-        var sinceLast = isKnown ? Math.Max(0, (entry.Time - kind.LastAt).TotalSeconds) : double.MaxValue;
-        kind.LastAt = entry.Time;
-        kind.Room = Math.Min(Burst, kind.Room + (sinceLast * PerSecond));
+        var now = entry.Time - DateTimeOffset.UnixEpoch;
+        var room = isKnown ? kind.Room : TokenBucket.Full;
+        // The time of day may have been set back.
+        kind.Room = now < room.RefilledAt && isKnown ? room with { RefilledAt = now } : room.Refilled(PerSecond, Burst, now);
         leftOut = kind.LeftOut;
-        if (kind.Room < 1)
+        if (kind.Room.Tokens < 1)
         {
             kind.LeftOut++;
             return false;
         }
 
-        kind.Room--;
+        kind.Room = kind.Room.Less(1);
         kind.LeftOut = 0;
         return true;
     }
 
     private struct Kind
     {
-        public double Room;
-        public DateTimeOffset LastAt;
+        public TokenBucket Room;
         public long LeftOut;
     }
 }

@@ -1,3 +1,5 @@
+using FlyMQ.Files.Limits;
+
 namespace FlyMQ.Storage.Compaction;
 
 /// <summary>Keeps the cleaner's reads and writes within a rate. The cleaner's thread owns it.</summary>
@@ -8,20 +10,19 @@ internal sealed class IoThrottle(TimeProvider time, Func<double> bytesPerSecond,
     private const double ShortestWaitSeconds = 0.005;
     private const double LongestWaitSeconds = 0.25;
 
-    private long _lastLook = time.GetTimestamp();
-    private double _excessBytes;
+    private readonly long _began = time.GetTimestamp();
+    private TokenBucket _bytes;
 
     /// <summary>Returns when the rate allows for the bytes that were just read or written.</summary>
     public void Spend(long bytes)
     {
-        _excessBytes += bytes;
+        _bytes = _bytes.Less(bytes);
         double seconds;
         do
         {
-            var (rate, now) = (bytesPerSecond(), time.GetTimestamp());
-            _excessBytes = Math.Max(0, _excessBytes - (time.GetElapsedTime(_lastLook, now).TotalSeconds * rate));
-            _lastLook = now;
-            seconds = _excessBytes / rate >= ShortestWaitSeconds ? _excessBytes / rate : 0;
+            var rate = bytesPerSecond();
+            _bytes = _bytes.Refilled(rate, max: 0, time.GetElapsedTime(_began));
+            seconds = _bytes.DebtSeconds(rate) is var debt and >= ShortestWaitSeconds ? debt : 0;
             wait(TimeSpan.FromSeconds(Math.Min(seconds, LongestWaitSeconds)));
         } while (seconds > 0);
     }

@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Quotas;
+using FlyMQ.Files.Limits;
 
 namespace FlyMQ.Broker.Requests.Quotas;
 
@@ -10,7 +11,7 @@ internal sealed class Meter(QuotaWindows windows, string? owner)
 {
     private readonly Lock _lock = new();
     private readonly SampledRate _rate = new(windows);
-    private readonly TokenBucket _tokens = new(windows);
+    private TokenBucket _tokens = TokenBucket.Full;
     private long _lastMs;
     private bool _isForgotten;
 
@@ -58,10 +59,10 @@ internal sealed class Meter(QuotaWindows windows, string? owner)
                 return null;
             }
 
-            var debtMs = _tokens.DebtMs(perSecond, nowMs);
+            var debtMs = DebtMs(perSecond, nowMs);
             isTaken = debtMs == 0 || !isRefusable;
-            _tokens.Spend(isTaken ? amount : 0);
-            var nextDebtMs = _tokens.DebtMs(perSecond, nowMs);
+            _tokens = _tokens.Less(isTaken ? amount : 0);
+            var nextDebtMs = DebtMs(perSecond, nowMs);
             // It is not idle while the client owes something.
             _lastMs = nowMs + nextDebtMs;
             return isRefusable ? debtMs : nextDebtMs;
@@ -75,5 +76,12 @@ internal sealed class Meter(QuotaWindows windows, string? owner)
         {
             return _isForgotten |= nowMs - _lastMs >= windows.PeriodMs;
         }
+    }
+
+    /// <summary>Refills the bucket, which holds what the quota allows in all windows (KIP-599). Returns how long it takes until nothing is missing any more.</summary>
+    private int DebtMs(double perSecond, long nowMs)
+    {
+        _tokens = _tokens.Refilled(perSecond, max: perSecond * windows.PeriodMs / 1000, TimeSpan.FromMilliseconds(nowMs));
+        return _tokens.Tokens >= 0 ? 0 : (int)Math.Clamp(Math.Floor((_tokens.DebtSeconds(perSecond) * 1000) + 0.5), 1, int.MaxValue);
     }
 }
