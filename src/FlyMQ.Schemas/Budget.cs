@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Schemas;
 
@@ -6,7 +7,7 @@ namespace FlyMQ.Schemas;
 /// The work that one parse or one comparison may do. A step stands for about a microsecond, or 32 bytes of memory. It
 /// counts no time, so every node gives the same answer. Used by one thread.
 /// </summary>
-internal sealed class Budget
+internal sealed class Budget : IWireLimits
 {
     /// <summary>A schema with its references may have so many words, numbers and brackets.</summary>
     public const int MaxTokens = 250_000;
@@ -55,4 +56,8 @@ internal sealed class Budget
     }
 
     public SchemaException Exhausted() => SchemaException.TooLarge(_refusal);
+
+    void IWireLimits.SpendOnTag() => Spend(2);
+
+    void IWireLimits.EnterGroup(int depth) => SchemaLimits.RequireDepth(depth);
 }

@@ -1,3 +1,4 @@
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Schemas.Protobuf;
 
 namespace FlyMQ.Schemas.Tests;
@@ -57,14 +58,14 @@ public sealed class ProtobufPromiseTests
 
     private static ReadOnlyMemory<byte> Encode(ProtoMessage message, Random random, int depth)
     {
-        var (wire, chosen) = (new WireWriter(), random.Next(1, 5));
+        var (wire, chosen) = (new ProtobufWriter(), random.Next(1, 5));
         foreach (
             var field in message.Fields.Where(field =>
                 field.IsRequired || (field.Oneof is null ? random.Next(4) > 0 : field.Number == chosen)
             )
         )
         {
-            var type = WireReader.TypeOf(field.Kind);
+            var type = WireField.TypeOf(field.Kind);
             if (field.Label == ProtoLabel.Repeated && type != WireType.Length)
             {
                 // Two packed values.
@@ -79,13 +80,11 @@ public sealed class ProtobufPromiseTests
             }
             else if (field.Message is null || depth < 3)
             {
-                wire.Add(
-                    new WireField(
-                        field.Number,
-                        type,
-                        1,
-                        field.Message is null ? "?"u8.ToArray() : Encode(field.Message, random, depth + 1)
-                    )
+                wire.Field(
+                    field.Number,
+                    type,
+                    1,
+                    field.Message is null ? "?"u8 : Encode(field.Message, random, depth + 1).Span
                 );
             }
         }
@@ -96,7 +95,7 @@ public sealed class ProtobufPromiseTests
     private static string? ProblemOf(ReadOnlyMemory<byte> bytes, ProtoMessage message)
     {
         var arrived = new List<ProtoField>();
-        foreach (var wire in WireReader.FieldsOf(bytes, Budget.ToParse()))
+        foreach (var wire in WireField.AllOf(bytes, Budget.ToParse()))
         {
             if (!message.FieldsByNumber.TryGetValue(wire.Number, out var field))
             {
@@ -104,7 +103,7 @@ public sealed class ProtobufPromiseTests
             }
 
             var problem =
-                wire.Type != WireReader.TypeOf(field.Kind)
+                wire.Type != WireField.TypeOf(field.Kind)
                 && !(wire.Type == WireType.Length && field.Label == ProtoLabel.Repeated)
                     ? $"{field.Name} comes as {wire.Type}"
                 : field.Oneof is not null && arrived.Exists(other => other.Oneof == field.Oneof)

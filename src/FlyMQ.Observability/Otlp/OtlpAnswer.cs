@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Net;
 using System.Text;
-using FlyMQ.Broker.ClientMetrics.Otlp;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Observability.Otlp;
 
@@ -132,7 +132,7 @@ internal readonly record struct OtlpAnswer
             : null;
 
     /// <returns>A reader at the field; an empty one if the message lacks it.</returns>
-    private static ProtobufReader Field(ReadOnlySpan<byte> message, int field, WireType type = WireType.Bytes)
+    private static ProtobufReader Field(ReadOnlySpan<byte> message, int field, WireType type = WireType.Length)
     {
         var reader = new ProtobufReader(message);
         while (reader.Next())

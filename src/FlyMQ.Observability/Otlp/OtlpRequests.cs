@@ -1,5 +1,4 @@
-using System.Buffers;
-using FlyMQ.Broker.ClientMetrics.Otlp;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Observability.Otlp;
 
@@ -51,7 +50,7 @@ internal static class OtlpRequests
             return [message.ToArray()];
         }
 
-        var parts = new List<ArrayBufferWriter<byte>>();
+        var parts = new List<ProtobufWriter>();
         for (var fields = new ProtobufReader(message); fields.Next(); )
         {
             if (!IsChild(fields, levels))
@@ -61,48 +60,35 @@ internal static class OtlpRequests
 
             foreach (var child in Split(fields.Bytes, levels[1..], maxBytes - common.Length - FieldHeadBytes))
             {
-                if (parts.Count == 0 || parts[^1].WrittenCount + FieldHeadBytes + child.Length > maxBytes)
+                if (parts.Count == 0 || parts[^1].Length + FieldHeadBytes + child.Length > maxBytes)
                 {
                     parts.Add(new());
-                    parts[^1].Write<byte>(common);
+                    parts[^1].Raw(common);
                 }
 
-                WriteField(parts[^1], fields.Field, child.Span);
+                parts[^1].Bytes(fields.Field, child.Span);
             }
         }
 
-        return [.. parts.Select(part => part.WrittenMemory)];
+        return [.. parts.Select(part => part.Written)];
     }
 
     /// <returns>The fields beside the children; null if the message is malformed.</returns>
     private static byte[]? CommonFields(ReadOnlySpan<byte> message, ReadOnlySpan<int[]> levels)
     {
-        var common = new ArrayBufferWriter<byte>();
+        var common = new ProtobufWriter();
         var fields = new ProtobufReader(message);
         while (fields.Next())
         {
             if (!IsChild(fields, levels))
             {
-                common.Write(fields.Raw);
+                common.Raw(fields.Raw);
             }
         }
 
-        return fields.IsMalformed ? null : common.WrittenSpan.ToArray();
+        return fields.IsMalformed ? null : common.Written.ToArray();
     }
 
     private static bool IsChild(ProtobufReader fields, ReadOnlySpan<int[]> levels) =>
-        fields.Type == WireType.Bytes && levels[0].Contains(fields.Field);
-
-    private static void WriteField(ArrayBufferWriter<byte> output, int field, ReadOnlySpan<byte> value)
-    {
-        output.Write([(byte)((field << 3) | (int)WireType.Bytes)]);
-        var length = value.Length;
-        for (; length >= 0x80; length >>= 7)
-        {
-            output.Write([(byte)(length | 0x80)]);
-        }
-
-        output.Write([(byte)length]);
-        output.Write(value);
-    }
+        fields.Type == WireType.Length && levels[0].Contains(fields.Field);
 }

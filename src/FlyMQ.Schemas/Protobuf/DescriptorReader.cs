@@ -1,3 +1,4 @@
+using FlyMQ.Files.ProtobufWire;
 using static FlyMQ.Schemas.SchemaException;
 
 namespace FlyMQ.Schemas.Protobuf;
@@ -37,8 +38,8 @@ internal sealed class DescriptorReader(Budget budget)
                     break;
                 case 10 or 11:
                     modifiers.AddRange(
-                        WireReader
-                            .Unpacked(field, WireType.Varint, budget)
+                        field
+                            .Unpacked(WireType.Varint, budget)
                             .Select(index => (index.Int32, field.Number == 10 ? "public" : "weak"))
                     );
                     break;
@@ -87,7 +88,7 @@ internal sealed class DescriptorReader(Budget budget)
     private IEnumerable<WireField> FieldsOf(ReadOnlyMemory<byte> bytes)
     {
         budget.Spend(16);
-        return WireReader.FieldsOf(bytes, budget);
+        return WireField.AllOf(bytes, budget);
     }
 
     private ProtoMessage Message(ReadOnlyMemory<byte> bytes, int depth)
@@ -292,7 +293,7 @@ internal sealed class DescriptorReader(Budget budget)
     private WireField Last(ReadOnlyMemory<byte> bytes, int number)
     {
         budget.Spend(4);
-        return WireReader.FieldsOf(bytes, budget).LastOrDefault(field => field.Number == number);
+        return WireField.AllOf(bytes, budget).LastOrDefault(field => field.Number == number);
     }
 
     private static T Defined<T>(WireField field)

@@ -1,4 +1,5 @@
 using System.Text;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Schemas.Protobuf;
 
@@ -10,7 +11,7 @@ internal static class DescriptorWriter
 
     public static ReadOnlyMemory<byte> Write(ProtoFile file)
     {
-        var wire = new WireWriter();
+        var wire = new ProtobufWriter();
         var imports = file.Imports.FindAll(import => import.Modifier != "option");
         wire.Text(1, FileName);
         wire.Text(2, file.Package.Length == 0 ? null : file.Package);
@@ -37,7 +38,7 @@ internal static class DescriptorWriter
         return wire.Written;
     }
 
-    private static void Message(WireWriter wire, ProtoMessage message)
+    private static void Message(ProtobufWriter wire, ProtoMessage message)
     {
         var oneofs = new OrderedDictionary<object, ProtoOneof>();
         message
@@ -81,7 +82,7 @@ internal static class DescriptorWriter
         wire.Number(11, message.Visibility == ProtoVisibility.Unset ? null : (int)message.Visibility);
     }
 
-    private static void Field(WireWriter wire, ProtoField field, int? oneof)
+    private static void Field(ProtobufWriter wire, ProtoField field, int? oneof)
     {
         wire.Text(1, field.Name);
         wire.Text(2, NameOf(field.Extendee));
@@ -106,7 +107,7 @@ internal static class DescriptorWriter
         wire.Number(17, field.IsProto3Optional ? 1 : null);
     }
 
-    private static void Enum(WireWriter wire, ProtoEnum type)
+    private static void Enum(ProtobufWriter wire, ProtoEnum type)
     {
         wire.Text(1, type.Name);
         wire.Messages(2, type.Values, (inner, value) =>
@@ -121,7 +122,7 @@ internal static class DescriptorWriter
         wire.Number(6, type.Visibility == ProtoVisibility.Unset ? null : (int)type.Visibility);
     }
 
-    private static void Service(WireWriter wire, ProtoService service)
+    private static void Service(ProtobufWriter wire, ProtoService service)
     {
         wire.Text(1, service.Name);
         wire.Messages(2, service.Methods, (inner, method) =>
@@ -137,23 +138,23 @@ internal static class DescriptorWriter
     }
 
     /// <param name="past">1 where the end is the first number after the range.</param>
-    private static void Range(WireWriter wire, ProtoRange range, int past)
+    private static void Range(ProtobufWriter wire, ProtoRange range, int past)
     {
         wire.Number(1, range.From);
         wire.Number(2, range.To + past);
     }
 
-    private static void Options(WireWriter wire, int number, ProtoOptions options)
+    private static void Options(ProtobufWriter wire, int number, ProtoOptions options)
     {
         if (options is { Encoded.IsEmpty: true, Undefined: [] })
         {
             return;
         }
 
-        var all = new WireWriter();
-        all.Raw(options.Encoded);
-        options.Undefined.ToList().ForEach(option => UninterpretedOptions.Write(all, option));
-        wire.Bytes(number, all.Written);
+        var start = wire.Open(number);
+        wire.Raw(options.Encoded.Span);
+        options.Undefined.ToList().ForEach(option => UninterpretedOptions.Write(wire, option));
+        wire.Close(start);
     }
 
     private static string? NameOf(ProtoSymbol? symbol) => symbol is null ? null : $".{symbol.FullName}";

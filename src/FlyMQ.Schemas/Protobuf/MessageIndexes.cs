@@ -1,3 +1,4 @@
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Records;
 using FlyMQ.Schemas.Values;
 
@@ -73,14 +74,6 @@ internal sealed class MessageIndexes(ProtoFile file, Dictionary<ProtoMessage, Me
         return found;
     }
 
-    private static bool TryTake(ref ReadOnlySpan<byte> rest, out ulong bits)
-    {
-        var isWhole = Varint.TryRead(rest, out var signed, out var length);
-        bits = unchecked((ulong)((signed << 1) ^ (signed >> 63)));
-        rest = isWhole ? rest[length..] : rest;
-        return isWhole;
-    }
-
     private List<ProtoMessage> PlacesIn(ProtoContainer container, Counting counting) =>
         _places.TryGetValue(container, out var places) ? places[(int)counting] : container.Messages;
 
@@ -108,32 +101,22 @@ internal sealed class MessageIndexes(ProtoFile file, Dictionary<ProtoMessage, Me
     }
 
     /// <summary>Looks at the numbers and wire types of the outermost fields, up to the first group.</summary>
-    private bool HasFieldsOf(ProtoMessage message, ReadOnlySpan<byte> rest)
+    private bool HasFieldsOf(ProtoMessage message, ReadOnlySpan<byte> payload)
     {
         var shape = shapes[message];
-        while (TryTake(ref rest, out var tag))
+        var reader = new ProtobufReader(payload);
+        while (reader.Next())
         {
-            var (place, type) = (shape.IndexOf(int.CreateSaturating(tag >> 3)), (WireType)(tag & 7));
-            if (
-                place < 0
-                || !(type == shape.Fields[place].Wire || (type == WireType.Length && shape.Fields[place].MayBePacked))
-            )
+            if (!Has(reader.Field, reader.Type))
             {
                 return false;
             }
-
-            var size = type == WireType.Fixed64 ? 8UL : 4;
-            if (
-                type == WireType.StartGroup
-                || (type is WireType.Varint or WireType.Length && !TryTake(ref rest, out size))
-            )
-            {
-                break;
-            }
-
-            rest = type == WireType.Varint ? rest : rest[(int)Math.Min(size, (ulong)rest.Length)..];
         }
 
-        return true;
+        // The tag of a group, or of a field that is cut, still counts.
+        return reader.Fault != WireFault.Tag && (reader.Field == 0 || Has(reader.Field, reader.Type));
+
+        bool Has(int number, WireType type) =>
+            shape.IndexOf(number) is var place and >= 0 && shape.Fields[place].Accepts(type);
     }
 }

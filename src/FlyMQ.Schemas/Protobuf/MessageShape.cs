@@ -1,3 +1,5 @@
+using FlyMQ.Files.ProtobufWire;
+
 namespace FlyMQ.Schemas.Protobuf;
 
 /// <summary>A message as a codec needs it, with all that syntax and features decide. It does not change once it is made.</summary>
@@ -107,7 +109,7 @@ internal sealed class FieldShape
         Number = field.Number;
         Kind = field.Kind;
         Enum = field.Type?.Definition as ProtoEnum;
-        Wire = field.IsDelimited ? WireType.StartGroup : WireReader.TypeOf(field.Kind);
+        Wire = field.IsDelimited ? WireType.StartGroup : WireField.TypeOf(field.Kind);
         IsRepeated = field.Label == ProtoLabel.Repeated;
         IsMap = field is { IsInline: true, Kind: ProtoKind.Message };
         IsRequired = field.IsRequired;
@@ -155,6 +157,8 @@ internal sealed class FieldShape
     public bool HasPresence { get; }
 
     public bool MayBePacked => IsRepeated && Wire is not (WireType.Length or WireType.StartGroup);
+
+    public bool Accepts(WireType wire) => wire == Wire || (wire == WireType.Length && MayBePacked);
 
     public bool IsPacked { get; }
 

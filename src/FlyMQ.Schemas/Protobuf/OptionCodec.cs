@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Schemas.Protobuf;
@@ -26,8 +27,8 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
         }
 
         var type = (ProtoMessage)standard.Root.Child("google")!.Child("protobuf")!.Child(kind)!.Definition!;
-        var (wire, written, undefined) = (new WireWriter(), options.Written.ToList(), new List<ProtoOption>());
-        foreach (var field in WireReader.FieldsOf(options.Encoded, budget))
+        var (wire, written, undefined) = (new ProtobufWriter(), options.Written.ToList(), new List<ProtoOption>());
+        foreach (var field in WireField.AllOf(options.Encoded, budget))
         {
             if (field is { Number: UninterpretedOptions.Number, Type: WireType.Length })
             {
@@ -35,16 +36,16 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
             }
             else
             {
-                wire.Add(field);
+                field.WriteTo(wire);
             }
         }
 
         foreach (var option in written)
         {
-            var one = new WireWriter();
+            var one = new ProtobufWriter();
             if (Encode(one, type, option, step: 0, scope, depth: 1))
             {
-                wire.Raw(one.Written);
+                wire.Raw(one.Written.Span);
                 continue;
             }
 
@@ -57,7 +58,7 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
         }
 
         var decoded = Decode(wire.Written, type, scope, depth: 1);
-        var ordered = new WireWriter();
+        var ordered = new ProtobufWriter();
         decoded.ForEach(option => Encode(ordered, type, option, step: 0, scope, depth: 1));
         (options.Encoded, options.Written) = (ordered.Written, [.. decoded.SelectMany(AsStatements), .. undefined]);
         options.Undefined = undefined;
@@ -102,7 +103,14 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
         );
 
     /// <param name="step">The part of the option's name that is a field of <paramref name="type"/>.</param>
-    private bool Encode(WireWriter wire, ProtoMessage type, ProtoOption option, int step, ProtoSymbol scope, int depth)
+    private bool Encode(
+        ProtobufWriter wire,
+        ProtoMessage type,
+        ProtoOption option,
+        int step,
+        ProtoSymbol scope,
+        int depth
+    )
     {
         SchemaLimits.RequireDepth(depth);
         budget.Spend(4);
@@ -128,9 +136,9 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
                 : ScalarOf(field, value) is { } scalar && Add(scalar)
         );
 
-        bool AsMessage(Func<WireWriter, bool> encode) =>
+        bool AsMessage(Func<ProtobufWriter, bool> encode) =>
             field.Message is not null
-            && new WireWriter() is var inner
+            && new ProtobufWriter() is var inner
             && encode(inner)
             && Add(
                 new WireField(field.Number, field.IsDelimited ? WireType.StartGroup : WireType.Length, 0, inner.Written)
@@ -139,7 +147,7 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
         bool Add(WireField encoded)
         {
             budget.Spend(2 + (encoded.Bytes.Length / 32));
-            wire.Add(encoded);
+            encoded.WriteTo(wire);
             return true;
         }
     }
@@ -155,7 +163,7 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
             ),
             OptionValue.Word word when BitsOf(field, word.Text) is { } bits => new(
                 field.Number,
-                WireReader.TypeOf(field.Kind),
+                WireField.TypeOf(field.Kind),
                 bits,
                 default
             ),
@@ -190,8 +198,8 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
         SchemaLimits.RequireDepth(depth);
         List<ProtoOption> options = [];
         foreach (
-            var same in WireReader
-                .FieldsOf(bytes, budget)
+            var same in WireField
+                .AllOf(bytes, budget)
                 .OrderBy(wire => wire.Number)
                 .GroupBy(wire => wire.Number, SeededComparer<int>.Instance)
         )
@@ -202,8 +210,8 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
                 continue;
             }
 
-            var expected = field.IsDelimited ? WireType.StartGroup : WireReader.TypeOf(field.Kind);
-            var values = same.SelectMany(wire => WireReader.Unpacked(wire, expected, budget)).ToList();
+            var expected = field.IsDelimited ? WireType.StartGroup : WireField.TypeOf(field.Kind);
+            var values = same.SelectMany(wire => wire.Unpacked(expected, budget)).ToList();
             if (values.RemoveAll(wire => wire.Type != expected) > 0)
             {
                 Lose(type, same.Key);
@@ -227,8 +235,8 @@ internal sealed class OptionCodec(ProtoNames names, ProtoNames standard, Budget 
 
     private WireField Merged(List<WireField> parts)
     {
-        var whole = new WireWriter();
-        parts.ForEach(part => whole.Raw(part.Bytes));
+        var whole = new ProtobufWriter();
+        parts.ForEach(part => whole.Raw(part.Bytes.Span));
         budget.Spend(whole.Written.Length / 32);
         return parts[0] with { Bytes = whole.Written };
     }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Unicode;
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Schemas.Values;
 
 namespace FlyMQ.Schemas.Protobuf;
@@ -159,10 +160,13 @@ internal readonly struct ProtoDecoder(ValueWork work)
             work.Enter(i - from);
             if (_found[i].IsPacked)
             {
-                for (var packed = new ValueReader(_found[i].In(bytes), work); packed.Left > 0; work.Spend())
+                var packed = FoundField.ReaderOf(_found[i].In(bytes), work);
+                for (; packed.NextPacked(field.Wire); work.Spend())
                 {
-                    WriteNumber(field, FoundField.ReadBits(ref packed, field.Wire), isName: false);
+                    WriteNumber(field, packed.Number, isName: false);
                 }
+
+                FoundField.RequireWhole(packed, work);
             }
             else
             {
@@ -289,10 +293,11 @@ internal readonly struct ProtoDecoder(ValueWork work)
             : null;
     }
 
-    private ulong BitsOf(ReadOnlySpan<byte> value, WireType wire)
+    /// <param name="value">A number that <see cref="FoundField.AddAll"/> has checked; empty for the default.</param>
+    private static ulong BitsOf(ReadOnlySpan<byte> value, WireType wire)
     {
-        var reader = new ValueReader(value, work);
-        return value.IsEmpty ? 0 : FoundField.ReadBits(ref reader, wire);
+        var reader = new ProtobufReader(value);
+        return reader.NextPacked(wire) ? reader.Number : 0;
     }
 
     /// <summary>The end of a field's values among the sorted fields of the innermost message.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Schemas.Values;
 using static FlyMQ.Schemas.SchemaException;
 
@@ -267,7 +268,7 @@ internal sealed class ProtoEncoder(ValueWriter writer, ValueWork work)
     /// <returns>The position after it.</returns>
     private int WriteTag(int number, WireType wire)
     {
-        writer.Varint(((ulong)number << 3) | (uint)wire);
+        writer.Varint(ProtobufWriter.TagOf(number, wire));
         return writer.Length;
     }
 

@@ -1,3 +1,4 @@
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Schemas.Protobuf;
@@ -125,7 +126,7 @@ internal enum ProtoLabel
 
 internal sealed class ProtoField
 {
-    public const int MaxNumber = (1 << 29) - 1;
+    public const int MaxNumber = ProtobufReader.MaxField;
 
     public string Name { get; set; } = "";
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Schemas.Protobuf;
 
@@ -17,15 +18,15 @@ internal static class UninterpretedOptions
         Aggregate = 8;
 
     /// <summary>A list becomes one option for each item.</summary>
-    public static void Write(WireWriter options, ProtoOption option)
+    public static void Write(ProtobufWriter wire, ProtoOption option)
     {
         if (option.Value is OptionValue.Sequence list)
         {
-            list.Items.ToList().ForEach(item => Write(options, option with { Value = item }));
+            list.Items.ToList().ForEach(item => Write(wire, option with { Value = item }));
             return;
         }
 
-        var wire = new WireWriter();
+        var start = wire.Open(Number);
         wire.Messages(Name, option.Path, (inner, part) =>
         {
             inner.Text(1, part.Name);
@@ -34,7 +35,7 @@ internal static class UninterpretedOptions
         switch (option.Value)
         {
             case OptionValue.Literal text:
-                wire.Bytes(Literal, text.Bytes);
+                wire.Bytes(Literal, text.Bytes.Span);
                 break;
             case OptionValue.Word word
                 when ProtoWords.IntegerOf(word.Text) is { } whole && whole >= long.MinValue && whole <= ulong.MaxValue:
@@ -42,7 +43,7 @@ internal static class UninterpretedOptions
                 break;
             case OptionValue.Word word
                 when !char.IsAsciiLetter(word.Text[0]) && ProtoWords.RealOf(word.Text) is { } real:
-                wire.Add(new WireField(Real, WireType.Fixed64, BitConverter.DoubleToUInt64Bits(real), default));
+                wire.Fixed(Real, real);
                 break;
             case OptionValue.Word word:
                 wire.Text(Identifier, word.Text);
@@ -54,14 +55,14 @@ internal static class UninterpretedOptions
                 break;
         }
 
-        options.Bytes(Number, wire.Written);
+        wire.Close(start);
     }
 
     /// <summary>It passes the parser of texts, so that it can be printed.</summary>
     public static ProtoOption Read(ReadOnlyMemory<byte> bytes, Budget budget)
     {
-        var fields = WireReader.FieldsOf(bytes, budget).ToLookup(field => field.Number == Name);
-        var path = fields[true].Select(part => PartOf([.. WireReader.FieldsOf(part.Bytes, budget)]));
+        var fields = WireField.AllOf(bytes, budget).ToLookup(field => field.Number == Name);
+        var path = fields[true].Select(part => PartOf([.. WireField.AllOf(part.Bytes, budget)]));
         var tokens = new ProtoTokens(
             budget.Spend($"{string.Join('.', path)} = {ValueOf(fields[false].LastOrDefault())}"),
             budget

@@ -1,6 +1,6 @@
 namespace FlyMQ.Schemas.Values;
 
-/// <summary>Takes bytes and varints from the front of an encoded value.</summary>
+/// <summary>Takes bytes and varints from the front of a value of Avro.</summary>
 internal ref struct ValueReader(ReadOnlySpan<byte> bytes, ValueWork work)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;

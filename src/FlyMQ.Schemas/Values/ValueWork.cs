@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Schemas.Values;
 
@@ -8,7 +9,7 @@ namespace FlyMQ.Schemas.Values;
 /// The place within the value that is being decoded, checked or encoded, and the steps that are left for it. It counts
 /// no time, so every node gives the same answer. One thread uses it for one value after the other.
 /// </summary>
-internal sealed class ValueWork
+internal sealed class ValueWork : IWireLimits
 {
     /// <summary>The most that a value may become, as JSON or encoded.</summary>
     public const int MaxBytes = 8 << 20;
@@ -91,6 +92,18 @@ internal sealed class ValueWork
         new(
             $"at {_path.Aggregate(SchemaPath.Root, (path, step) => path.Then(step.Name ?? $"{step.Index}"))}: {reason}"
         );
+
+    void IWireLimits.SpendOnTag() => Spend();
+
+    void IWireLimits.EnterGroup(int depth)
+    {
+        if (depth > SchemaLimits.MaxDepth)
+        {
+            throw TooDeep();
+        }
+
+        RequireStack();
+    }
 
     private void Enter(string? name, long index)
     {

@@ -1,62 +1,44 @@
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Schemas.Values;
 
-/// <summary>The bytes of a value that is being encoded.</summary>
+/// <summary>
+/// The bytes of a value that is being encoded, within the limits of its work. Avro writes numbers as Protobuf does.
+/// </summary>
 internal sealed class ValueWriter(ValueWork work)
 {
-    private const int MaxVarintBytes = 10;
+    private readonly ProtobufWriter _bytes = new();
 
-    private readonly List<byte> _bytes = [];
+    public int Length => _bytes.Length;
 
-    public int Length => _bytes.Count;
+    public byte[] ToArray() => _bytes.Written.ToArray();
 
-    public byte[] ToArray() => [.. _bytes];
+    public void Add(ReadOnlySpan<byte> bytes) => WithRoom(bytes.Length).Raw(bytes);
 
-    public void Add(ReadOnlySpan<byte> bytes) => Insert(Length, bytes);
-
-    public void Varint(ulong value) => InsertVarint(Length, value);
+    public void Varint(ulong value) => WithRoom(ProtobufWriter.SizeOfVarint(value)).Varint(value);
 
     public void ZigZag(long value) => Varint((ulong)((value << 1) ^ (value >> 63)));
 
     /// <summary>Writes the lowest bytes of a number, the least first.</summary>
-    public void Fixed(ulong bits, int size)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, bits);
-        Add(bytes[..size]);
-    }
+    public void Fixed(ulong bits, int size) => WithRoom(size).LittleEndian(bits, size);
 
     /// <summary>Puts the length of all from a position on in front of it.</summary>
-    public void PrefixLength(int start) => InsertVarint(start, (ulong)(Length - start));
+    public void PrefixLength(int start) =>
+        WithRoom(ProtobufWriter.SizeOfVarint((ulong)(Length - start)), moved: Length - start).Close(start);
 
     /// <summary>Whether all from a position on is zero.</summary>
-    public bool IsZeroFrom(int start) => !CollectionsMarshal.AsSpan(_bytes)[start..].ContainsAnyExcept((byte)0);
+    public bool IsZeroFrom(int start) => !_bytes.Written.Span[start..].ContainsAnyExcept((byte)0);
 
-    public void CutAt(int length) => CollectionsMarshal.SetCount(_bytes, length);
+    public void CutAt(int length) => _bytes.CutAt(length);
 
-    private void InsertVarint(int at, ulong value)
+    private ProtobufWriter WithRoom(int added, int moved = 0)
     {
-        Span<byte> bytes = stackalloc byte[MaxVarintBytes];
-        var length = 0;
-        for (; value >= 0x80; value >>= 7)
-        {
-            bytes[length++] = (byte)(value | 0x80);
-        }
-
-        bytes[length++] = (byte)value;
-        Insert(at, bytes[..length]);
-    }
-
-    private void Insert(int at, ReadOnlySpan<byte> bytes)
-    {
-        if ((long)Length + bytes.Length > ValueWork.MaxBytes)
+        if ((long)Length + added > ValueWork.MaxBytes)
         {
             throw work.Refusal($"it has more than {ValueWork.MaxBytes} bytes when it is encoded");
         }
 
-        work.Spend((Length - at + bytes.Length) / ValueWork.BytesOfStep);
-        _bytes.InsertRange(at, bytes);
+        work.Spend((moved + added) / ValueWork.BytesOfStep);
+        return _bytes;
     }
 }

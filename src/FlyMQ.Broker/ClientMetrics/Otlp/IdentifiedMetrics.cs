@@ -1,7 +1,6 @@
-using System.Buffers;
 using System.Globalization;
-using System.Text;
 using FlyMQ.Broker.Telemetry;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Broker.ClientMetrics.Otlp;
 
@@ -11,8 +10,6 @@ namespace FlyMQ.Broker.ClientMetrics.Otlp;
 /// </summary>
 internal static class IdentifiedMetrics
 {
-    private const byte BytesField1 = (1 << 3) | (int)WireType.Bytes, BytesField2 = (2 << 3) | (int)WireType.Bytes;
-
     /// <param name="data">The metrics that <see cref="MetricsDataReader"/> has read.</param>
     /// <param name="client">The client that sent them.</param>
     /// <param name="brokerId">The broker that forwards them.</param>
@@ -21,43 +18,38 @@ internal static class IdentifiedMetrics
     public static byte[]? Write(ReadOnlySpan<byte> data, ClientIdentity client, int brokerId, int maxBytes)
     {
         var (names, attributes) = AttributesOf(client, brokerId);
-        var output = new ArrayBufferWriter<byte>(data.Length + attributes.Length);
-        var resource = new ArrayBufferWriter<byte>(attributes.Length);
+        var output = new ProtobufWriter(data.Length + attributes.Length);
         var reader = new ProtobufReader(data);
         while (reader.Next())
         {
             if (!reader.IsBytes(1))
             {
-                output.Write(reader.Raw);
+                output.Raw(reader.Raw);
                 continue;
             }
 
-            resource.ResetWrittenCount();
-            var others = WriteResource(reader.Bytes, names, attributes, resource);
-            output.Write([BytesField1]);
-            WriteVarint(output, 1 + VarintSize(resource.WrittenCount) + resource.WrittenCount + others);
-            WriteBytes(output, BytesField1, resource.WrittenSpan);
+            var resourceMetrics = output.Open(1);
+            WriteResource(reader.Bytes, names, attributes, output);
             CopyOthers(reader.Bytes, output);
-            if (output.WrittenCount > maxBytes)
+            output.Close(resourceMetrics);
+            if (output.Length > maxBytes)
             {
                 return null;
             }
         }
 
-        return output.WrittenSpan.ToArray();
+        return output.Written.ToArray();
     }
 
-    /// <summary>The content of the resource: what the client says and is not ours to say, then ours.</summary>
-    /// <returns>How many bytes the fields beside the resource have.</returns>
-    private static int WriteResource(ReadOnlySpan<byte> resourceMetrics, HashSet<string> names, ReadOnlySpan<byte> attributes, ArrayBufferWriter<byte> resource)
+    /// <summary>The resource: what the client says and is not ours to say, then ours.</summary>
+    private static void WriteResource(ReadOnlySpan<byte> resourceMetrics, HashSet<string> names, ReadOnlySpan<byte> attributes, ProtobufWriter output)
     {
-        var others = 0;
+        var resource = output.Open(1);
         var fields = new ProtobufReader(resourceMetrics);
         while (fields.Next())
         {
             if (!fields.IsBytes(1))
             {
-                others += fields.Raw.Length;
                 continue;
             }
 
@@ -66,23 +58,23 @@ internal static class IdentifiedMetrics
             {
                 if (!inner.IsBytes(1) || !names.Contains(NameOf(inner.Bytes)))
                 {
-                    resource.Write(inner.Raw);
+                    output.Raw(inner.Raw);
                 }
             }
         }
 
-        resource.Write(attributes);
-        return others;
+        output.Raw(attributes);
+        output.Close(resource);
     }
 
-    private static void CopyOthers(ReadOnlySpan<byte> resourceMetrics, ArrayBufferWriter<byte> output)
+    private static void CopyOthers(ReadOnlySpan<byte> resourceMetrics, ProtobufWriter output)
     {
         var fields = new ProtobufReader(resourceMetrics);
         while (fields.Next())
         {
             if (!fields.IsBytes(1))
             {
-                output.Write(fields.Raw);
+                output.Raw(fields.Raw);
             }
         }
     }
@@ -111,50 +103,17 @@ internal static class IdentifiedMetrics
             ("client_source_port", client.SourcePort.ToString(CultureInfo.InvariantCulture)),
             ("broker_id", brokerId.ToString(CultureInfo.InvariantCulture)),
         ];
-        var output = new ArrayBufferWriter<byte>();
-        var (value, pair) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        var output = new ProtobufWriter();
         foreach (var (name, text) in pairs)
         {
-            value.ResetWrittenCount();
-            pair.ResetWrittenCount();
-            WriteBytes(value, BytesField1, Encoding.UTF8.GetBytes(text));
-            WriteBytes(pair, BytesField1, Encoding.UTF8.GetBytes(name));
-            WriteBytes(pair, BytesField2, value.WrittenSpan);
-            WriteBytes(output, BytesField1, pair.WrittenSpan);
+            var pair = output.Open(1);
+            output.Text(1, name);
+            var value = output.Open(2);
+            output.Text(1, text);
+            output.Close(value);
+            output.Close(pair);
         }
 
-        return (pairs.Select(p => p.Name).ToHashSet(StringComparer.Ordinal), output.WrittenSpan.ToArray());
-    }
-
-    private static void WriteBytes(ArrayBufferWriter<byte> output, byte tag, ReadOnlySpan<byte> bytes)
-    {
-        output.Write([tag]);
-        WriteVarint(output, bytes.Length);
-        output.Write(bytes);
-    }
-
-    private static void WriteVarint(ArrayBufferWriter<byte> output, int value)
-    {
-        var rest = (uint)value;
-        var span = output.GetSpan(5);
-        var written = 0;
-        for (; rest >= 0x80; rest >>= 7)
-        {
-            span[written++] = (byte)(rest | 0x80);
-        }
-
-        span[written++] = (byte)rest;
-        output.Advance(written);
-    }
-
-    private static int VarintSize(int value)
-    {
-        var size = 1;
-        for (var rest = (uint)value; rest >= 0x80; rest >>= 7)
-        {
-            size++;
-        }
-
-        return size;
+        return (pairs.Select(p => p.Name).ToHashSet(StringComparer.Ordinal), output.Written.ToArray());
     }
 }

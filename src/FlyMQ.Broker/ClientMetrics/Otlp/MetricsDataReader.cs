@@ -1,5 +1,6 @@
 using System.Globalization;
 using FlyMQ.Broker.Telemetry;
+using FlyMQ.Files.ProtobufWire;
 
 namespace FlyMQ.Broker.ClientMetrics.Otlp;
 
@@ -103,7 +104,7 @@ internal static class MetricsDataReader
         reader = new ProtobufReader(message);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !points.TryRead(reader.Field, reader.Bytes))
+            if (reader.Type == WireType.Length && !points.TryRead(reader.Field, reader.Bytes))
             {
                 return false;
             }
@@ -139,7 +140,7 @@ internal static class MetricsDataReader
         {
             value = (reader.Field, reader.Type) switch
             {
-                (1, WireType.Bytes) => LabelText.Bounded(reader.Bytes),
+                (1, WireType.Length) => LabelText.Bounded(reader.Bytes),
                 (2, WireType.Varint) => reader.Number != 0 ? "true" : "false",
                 (3, WireType.Varint) => ((long)reader.Number).ToString(CultureInfo.InvariantCulture),
                 (4, WireType.Fixed64) => Text(reader.AsDouble),
@@ -223,7 +224,7 @@ internal static class MetricsDataReader
                     case (6, WireType.Fixed64):
                         value = (long)reader.Number;
                         break;
-                    case (7, WireType.Bytes) when !TryKeepAttribute(reader.Bytes):
+                    case (7, WireType.Length) when !TryKeepAttribute(reader.Bytes):
                         return false;
                     case (8, WireType.Varint) when (reader.Number & NoValue) != 0:
                         return true;
@@ -348,23 +349,18 @@ internal static class MetricsDataReader
         // Packed, or each a field of its own: readers of protocol buffers take both.
         private static bool TryReadPacked(in ProtobufReader field, List<double> into, bool areDoubles)
         {
-            var bytes = field.Type == WireType.Bytes ? field.Bytes : default;
             if (field.Type == WireType.Fixed64)
             {
                 Keep(field.Number);
             }
 
-            if (bytes.Length % sizeof(ulong) != 0)
+            var packed = new ProtobufReader(field.Bytes);
+            while (packed.NextPacked(WireType.Fixed64))
             {
-                return false;
+                Keep(packed.Number);
             }
 
-            for (; !bytes.IsEmpty; bytes = bytes[sizeof(ulong)..])
-            {
-                Keep(System.Buffers.Binary.BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-            }
-
-            return true;
+            return !packed.IsMalformed;
 
             // One more than is shown, so that what has too many is known to.
             void Keep(ulong bits)

@@ -1,3 +1,4 @@
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Observability.Process;
 using FlyMQ.Storage;
@@ -22,7 +23,7 @@ internal sealed class OtlpMetricsWriter(
     /// <summary>A request ends with the point that passes this size.</summary>
     internal const int RequestBytes = OtlpRequests.MaxBytes - (64 << 10);
 
-    private const ulong Cumulative = 2;
+    private const long Cumulative = 2;
 
     private readonly Queue<ReadOnlyMemory<byte>> _ready = new();
     private readonly ulong _start = Nanoseconds(startedAt);
@@ -32,7 +33,7 @@ internal sealed class OtlpMetricsWriter(
     private LatencyBuckets? _buckets;
     private ulong[] _bounds = [];
     private long[] _counts = [];
-    private ProtobufMessage? _request;
+    private ProtobufWriter? _request;
     private int _resourceBegin;
     private int _scopeBegin;
     private int _metricBegin;
@@ -75,14 +76,14 @@ internal sealed class OtlpMetricsWriter(
         var counts = request.Open(6);
         foreach (var count in _counts)
         {
-            request.Fixed((ulong)count);
+            request.LittleEndian((ulong)count);
         }
 
         request.Close(counts);
         var bounds = request.Open(7);
         foreach (var bound in _bounds)
         {
-            request.Fixed(bound);
+            request.LittleEndian(bound);
         }
 
         request.Close(bounds);
@@ -130,7 +131,7 @@ internal sealed class OtlpMetricsWriter(
 
     private static ulong Nanoseconds(DateTimeOffset moment) => (ulong)(moment - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
 
-    private (ProtobufMessage Request, int Begin) OpenPoint(MetricFamily family)
+    private (ProtobufWriter Request, int Begin) OpenPoint(MetricFamily family)
     {
         var request = _request ??= OpenRequest();
         if (!ReferenceEquals(_family, family))
@@ -142,7 +143,7 @@ internal sealed class OtlpMetricsWriter(
         return (request, request.Open(1));
     }
 
-    private void ClosePoint(ProtobufMessage request, int begin)
+    private void ClosePoint(ProtobufWriter request, int begin)
     {
         request.Close(begin);
         if (request.Length >= RequestBytes)
@@ -152,7 +153,7 @@ internal sealed class OtlpMetricsWriter(
     }
 
     // A gauge is now; only what is summed up has a beginning.
-    private void Times(ProtobufMessage request, MetricFamily family)
+    private void Times(ProtobufWriter request, MetricFamily family)
     {
         if (family.Type != MetricType.Gauge)
         {
@@ -162,17 +163,17 @@ internal sealed class OtlpMetricsWriter(
         request.Fixed(3, _time);
     }
 
-    private static void Exemplar(ProtobufMessage request, LatencyExemplar exemplar)
+    private static void Exemplar(ProtobufWriter request, LatencyExemplar exemplar)
     {
         var begin = request.Open(8);
         request.Fixed(2, Nanoseconds(exemplar.At));
         request.Fixed(3, Math.Max(0, exemplar.Elapsed.TotalSeconds));
-        exemplar.SpanId.CopyTo(request.Bytes(4, 8));
-        exemplar.TraceId.CopyTo(request.Bytes(5, 16));
+        exemplar.SpanId.CopyTo(request.Reserve(4, 8));
+        exemplar.TraceId.CopyTo(request.Reserve(5, 16));
         request.Close(begin);
     }
 
-    private static void Attributes(ProtobufMessage request, int field, MetricFamily family, ReadOnlySpan<string> values)
+    private static void Attributes(ProtobufWriter request, int field, MetricFamily family, ReadOnlySpan<string> values)
     {
         if (values.Length != family.Labels.Length)
         {
@@ -185,7 +186,7 @@ internal sealed class OtlpMetricsWriter(
         }
     }
 
-    private static void Attribute(ProtobufMessage request, int field, string name, string text)
+    private static void Attribute(ProtobufWriter request, int field, string name, string text)
     {
         var pair = request.Open(field);
         request.Text(1, name);
@@ -195,9 +196,9 @@ internal sealed class OtlpMetricsWriter(
         request.Close(pair);
     }
 
-    private ProtobufMessage OpenRequest()
+    private ProtobufWriter OpenRequest()
     {
-        var request = new ProtobufMessage();
+        var request = new ProtobufWriter(capacity: 16 << 10);
         _resourceBegin = request.Open(1);
         var attributes = request.Open(1);
         foreach (var (name, value) in resource)
@@ -214,7 +215,7 @@ internal sealed class OtlpMetricsWriter(
         return request;
     }
 
-    private void OpenMetric(ProtobufMessage request, MetricFamily family)
+    private void OpenMetric(ProtobufWriter request, MetricFamily family)
     {
         _family = family;
         _metricBegin = request.Open(2);
@@ -238,13 +239,13 @@ internal sealed class OtlpMetricsWriter(
 
         if (_family.Type != MetricType.Gauge)
         {
-            _request.Whole(2, Cumulative);
+            _request.Number(2, Cumulative);
         }
 
         if (_family.Type == MetricType.Counter)
         {
-            const ulong isMonotonic = 1;
-            _request.Whole(3, isMonotonic);
+            const long isMonotonic = 1;
+            _request.Number(3, isMonotonic);
         }
 
         _request.Close(_dataBegin);

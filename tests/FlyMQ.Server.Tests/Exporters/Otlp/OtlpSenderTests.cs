@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using FlyMQ.Compatibility.Metrics;
 using FlyMQ.Compatibility.Traces;
+using FlyMQ.Files.ProtobufWire;
 using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.Server.Options;
@@ -349,7 +350,7 @@ public sealed class OtlpSenderTests
     /// <summary>A request with one gauge, whose points have the values 0, 1 and so on.</summary>
     private static ReadOnlyMemory<byte> Points(int count, int labelLength = 1)
     {
-        var request = new ProtobufMessage();
+        var request = new ProtobufWriter();
         void Nested(int field, Action write)
         {
             var begin = request.Open(field);
