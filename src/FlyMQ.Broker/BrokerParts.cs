@@ -12,6 +12,7 @@ using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
@@ -145,6 +146,9 @@ public sealed record BrokerParts
     internal SourceSeal SourceSeal { get; init; } = new(clusterSecret: null);
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>Makes the background jobs, on the clock of <see cref="Time"/>.</summary>
+    public required JobBoard Jobs { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 

@@ -36,7 +36,7 @@ internal sealed class ClusterServices : IAsyncDisposable
         var events = new PositionEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
         var known = new KnownGroups(partitions, readers, parts.Groups.OffsetMemoryBytes / 2, events);
         local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
-        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, parts.Failed);
+        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, parts.Jobs, events);
         var control = parts.Replication.Controller;
         (_local, _condition) = (local, new NodeCondition(parts.Logs, control, parts.ProbeMs));
         local.BalancesLeaders = control.BalancesLeaders;
@@ -80,7 +80,7 @@ internal sealed class ClusterServices : IAsyncDisposable
             _replicas,
             parts.Replication,
             new MembershipAudit(id, nodes, parts.Audit, time),
-            time,
+            parts.Jobs,
             new ClusterEvents(parts.Loggers.CreateLogger("FlyMQ.Cluster")),
             parts.Failed
         );

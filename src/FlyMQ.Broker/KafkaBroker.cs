@@ -109,12 +109,12 @@ public sealed class KafkaBroker : IAsyncDisposable
         _groups = new GroupCoordinator(parts.Metadata, parts.Logs, parts.Groups, parts.Work, groupMetrics, parts.Time, parts.Loggers) { NodeId = parts.NodeId };
         _transactions = new TransactionServices(parts.NodeId, parts.Groups, _partitions, _groups, parts.Metadata, parts.Nodes, parts.Logs, parts.Work.GroupBacklogBytes / 4, parts.Time, parts.Loggers);
         var lagEvents = new LagEvents(parts.Loggers.CreateLogger("FlyMQ.Lag"));
-        _registration = new Registration(parts.Metadata, parts.Time, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
-        _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Time, lagEvents);
+        _registration = new Registration(parts.Metadata, parts.Jobs, new TopicEvents(parts.Loggers.CreateLogger("FlyMQ.Topics")));
+        _arrivals = new Arrivals(_partitions, () => parts.Metadata.Image, OsFiles.Instance, parts.DataDir, parts.Jobs, lagEvents);
         _cluster = parts.Nodes is { } nodes ? new ClusterServices(parts, nodes, _partitions, _local, _groups, _readers, _arrivals) : null;
         _lags = new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, parts.Time, lagEvents, others: OtherKnownGroups, max: parts.Work.LagPositions);
         _risks = new QueueRisks(_partitions, new GroupLags(_partitions, _readers.Owners.Starts, _arrivals, parts.Time, lagEvents, max: parts.Work.LagPositions / 4));
-        _lost = new LostRecords(_partitions, _readers, _cluster is null ? _groups.FiguresAsync : _cluster.Positions.GroupsAsync, () => parts.Metadata.Image, parts.Time, lagEvents)
+        _lost = new LostRecords(_partitions, _readers, _cluster is null ? _groups.FiguresAsync : _cluster.Positions.GroupsAsync, () => parts.Metadata.Image, parts.Jobs, lagEvents)
         {
             Overtaken = group =>
             {
@@ -432,13 +432,12 @@ public sealed class KafkaBroker : IAsyncDisposable
         _transactions.Coordinator,
         parts.Nodes,
         parts.TierSettings with { AgeMsOf = (id, offset) => (long)(_arrivals.AgeOf(id, offset) * 1000 ?? 0) },
-        parts.Failed);
+        parts.Jobs);
 
     private ValueTask EndTieringAsync() => _tiering?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private MirrorServices NewMirroring(BrokerParts parts) => new(
-        new MirrorParts(parts.Metadata, _partitions, parts.Logs, parts.SourceSeal, parts.Work, parts.Guard, _memory.Threads.FileReaders, parts.Time, new MirrorEvents(parts.Loggers.CreateLogger("FlyMQ.Mirrors")), SchemaCopies),
-        parts.Failed);
+        new MirrorParts(parts.Metadata, _partitions, parts.Logs, parts.SourceSeal, parts.Work, parts.Guard, _memory.Threads.FileReaders, parts.Jobs, new MirrorEvents(parts.Loggers.CreateLogger("FlyMQ.Mirrors")), SchemaCopies));
 
     private ValueTask EndMirroringAsync() => _mirroring?.DisposeAsync() ?? ValueTask.CompletedTask;
 
@@ -453,7 +452,7 @@ public sealed class KafkaBroker : IAsyncDisposable
         var apis = new ApiRegistry(parts.Time, parts.Measuring.Buckets)
             .Add(new ProduceHandler(_producing with { Lookup = lookup, Tracing = null }))
             .Add(new FetchHandler(_fetching with { Lookup = lookup }, _sessions, tracing: null));
-        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, AccessControl.AllowAll, parts.Time), _listeners, parts.Logs, parts.Time, new CanaryEvents(logger));
+        return new Canary(parts.Canary, topic, new RequestDispatcher(apis, AccessControl.AllowAll, parts.Time), _listeners, parts.Logs, parts.Jobs, new CanaryEvents(logger));
     }
 
     // Metrics are read until the very end, and groups are gone before it. A shard that does not answer is not worth a late stop.

@@ -22,7 +22,7 @@ internal sealed class TieredLog : IRemoteLog
 {
     private readonly Lock _gate = new();
     private readonly NodeTiers _tiers;
-    private readonly Backoff _restarts;
+    private readonly RetryPause _restarts;
     private volatile TierPointer _pointer;
     private volatile TieringConfig _config;
     private volatile TierBounds _bounds = new(Offset.Zero, Offset.Zero, LeaderEpoch.None);
@@ -39,7 +39,7 @@ internal sealed class TieredLog : IRemoteLog
 
     public TieredLog(Partition partition, NodeTiers tiers, TierPointer pointer, TieringConfig config)
     {
-        (Partition, _tiers, _restarts) = (partition, tiers, new Backoff(tiers.Parts));
+        (Partition, _tiers, _restarts) = (partition, tiers, new RetryPause(tiers.Parts));
         (_pointer, _uncataloged, _config) = (pointer, pointer, config);
         Trust = new ReplicaTrust(tiers, partition.Id);
         Update(pointer, config);

@@ -26,7 +26,7 @@ public sealed class PackageTests
     [Fact]
     public void The_package_declares_the_dependencies_of_the_assemblies_that_it_carries()
     {
-        string[] carried = ["FlyMQ.Client", "FlyMQ.Protocol", "FlyMQ.Records"];
+        string[] carried = ["FlyMQ.Client", "FlyMQ.Files", "FlyMQ.Protocol", "FlyMQ.Records"];
 
         Assert.Empty(carried.SelectMany(PackagesOf).Except(PackagesOf("FlyMQ.Queues")));
         Assert.Contains("Snappier", carried.SelectMany(PackagesOf));

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using FlyMQ.Admin.Http;
 using FlyMQ.Broker.Network;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Server.Options;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
@@ -22,8 +23,7 @@ internal sealed class AdminListener : IAsyncDisposable
     private readonly ILoggerFactory _loggers;
     private readonly IListenerEvents _events;
     private readonly IReadOnlyList<Socket> _listeners = [];
-    private Task _accepting = Task.CompletedTask;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Job _job;
     private readonly Channel<Socket> _accepted;
     private readonly SemaphoreSlim _starting = new(1);
     private volatile AdminServer? _server;
@@ -31,10 +31,11 @@ internal sealed class AdminListener : IAsyncDisposable
     /// <param name="address">The address to bind.</param>
     /// <param name="api">Answers the requests.</param>
     /// <param name="tls">Adds TLS to the listener; null without TLS.</param>
-    public AdminListener(ListenAddress address, IHttpApi api, Action<ListenOptions>? tls, ILoggerFactory loggers)
+    public AdminListener(ListenAddress address, IHttpApi api, Action<ListenOptions>? tls, JobBoard jobs, ILoggerFactory loggers)
     {
         (_api, _tls, _loggers) = (api, tls, loggers);
         _events = api.Events;
+        _job = jobs.New($"HTTP listener on {address}");
         _accepted = Channel.CreateBounded<Socket>(Math.Min(api.MaxConnections, AdminConnections.Max));
         try
         {
@@ -62,17 +63,23 @@ internal sealed class AdminListener : IAsyncDisposable
     internal bool HasServer => _server is not null;
 
     /// <summary>Begins to serve clients. Those that have connected before have waited.</summary>
-    public void Open() => _accepting = Task.WhenAll(_listeners.Select(AcceptAsync));
+    public void Open()
+    {
+        foreach (var listener in _listeners)
+        {
+            _job.Start(stopping => AcceptAsync(listener, stopping));
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        var stopped = _job.DisposeAsync();
         foreach (var listener in _listeners)
         {
             listener.Dispose();
         }
 
-        await _accepting.ConfigureAwait(false);
+        await stopped.ConfigureAwait(false);
         _accepted.Writer.Complete();
         if (_server is { } server)
         {
@@ -84,27 +91,26 @@ internal sealed class AdminListener : IAsyncDisposable
             left.Dispose();
         }
 
-        _stopping.Dispose();
         _starting.Dispose();
     }
 
-    private async Task AcceptAsync(Socket listener)
+    private async Task AcceptAsync(Socket listener, CancellationToken stopping)
     {
-        while (!_stopping.IsCancellationRequested)
+        while (!stopping.IsCancellationRequested)
         {
             Socket? socket = null;
             try
             {
-                socket = await listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
+                socket = await listener.AcceptAsync(stopping).ConfigureAwait(false);
                 if (_server is null)
                 {
                     await StartAsync().ConfigureAwait(false);
                 }
 
-                await _accepted.Writer.WriteAsync(socket, _stopping.Token).ConfigureAwait(false);
+                await _accepted.Writer.WriteAsync(socket, stopping).ConfigureAwait(false);
                 socket = null;
             }
-            catch (Exception) when (_stopping.IsCancellationRequested)
+            catch (Exception) when (stopping.IsCancellationRequested)
             {
                 // The broker stops.
             }
@@ -112,7 +118,7 @@ internal sealed class AdminListener : IAsyncDisposable
             {
                 // Out of file handles, most likely. Clients wait in the backlog.
                 _events.CannotAccept(error.Message);
-                await Task.Delay(RestAfterError, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RestAfterError, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception error)
             {
@@ -129,7 +135,7 @@ internal sealed class AdminListener : IAsyncDisposable
     {
         // The caller may be the thread that polls all sockets of the process.
         await Task.Yield();
-        await _starting.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        await _starting.WaitAsync(_job.Stopping).ConfigureAwait(false);
         try
         {
             _server ??= await AdminServer.StartAsync(Bound!, _accepted.Reader, _api, _tls, _loggers).ConfigureAwait(false);

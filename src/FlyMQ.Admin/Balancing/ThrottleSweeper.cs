@@ -1,5 +1,6 @@
 using FlyMQ.Admin.Http;
 using FlyMQ.Broker;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 
@@ -14,9 +15,7 @@ internal sealed class ThrottleSweeper : IAsyncDisposable
     private const int TopicsOfCommand = 2000;
 
     private readonly IMetadataQuorum _metadata;
-    private readonly PeriodicTimer _timer;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _sweeping;
+    private readonly Job _job;
 
     /// <summary>The throttled topics that had no move at the last look. Theirs may have been about to start.</summary>
     private Dictionary<Guid, TopicImage> _idle = [];
@@ -24,45 +23,27 @@ internal sealed class ThrottleSweeper : IAsyncDisposable
     /// <summary>Outlasts the lists, which go with their topics.</summary>
     private bool _ownsRate;
 
-    private ThrottleSweeper(IMetadataQuorum metadata, int nodeId, TimeProvider time, AdminEvents events)
+    private ThrottleSweeper(IMetadataQuorum metadata, int nodeId, JobBoard jobs, AdminEvents events)
     {
-        (_metadata, _timer) = (metadata, new PeriodicTimer(TimeSpan.FromSeconds(3), time));
-        _sweeping = SweepAsync(nodeId, events);
+        (_metadata, _job) = (metadata, jobs.New("removal of throttles"));
+        _job.Repeat(TimeSpan.FromSeconds(3), stopping => SweepAsync(nodeId, events, stopping));
     }
 
     public static ThrottleSweeper Start(BrokerParts parts, AdminEvents events) =>
-        new(parts.Metadata, parts.NodeId, parts.Time, events);
+        new(parts.Metadata, parts.NodeId, parts.Jobs, events);
 
-    public async ValueTask DisposeAsync()
-    {
-        _timer.Dispose();
-        await _stopping.CancelAsync();
-        await _sweeping;
-    }
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
     private static ConfigChange Deletion(ConfigResource resource, string key) =>
         new(resource, ReplaceAll: false, [new(key, ConfigOperation.Delete, null)]);
 
-    private async Task SweepAsync(int nodeId, AdminEvents events)
+    private async Task SweepAsync(int nodeId, AdminEvents events, CancellationToken stopping)
     {
-        try
+        if (FindDue(_metadata.Image) is [_, ..] due && _metadata.LeaderId == nodeId)
         {
-            while (await _timer.WaitForNextTickAsync(_stopping.Token))
-            {
-                if (FindDue(_metadata.Image) is [_, ..] due && _metadata.LeaderId == nodeId)
-                {
-                    // After a refusal the next look finds the same.
-                    var result = await _metadata.ProposeAsync(
-                        new AlterConfigs(Guid.NewGuid(), [.. due]),
-                        _stopping.Token
-                    );
-                    events.ThrottleSwept(result.IsOk ? "done" : result.Message ?? $"{result.Error}");
-                }
-            }
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // The broker stops.
+            // After a refusal the next look finds the same.
+            var result = await _metadata.ProposeAsync(new AlterConfigs(Guid.NewGuid(), [.. due]), stopping);
+            events.ThrottleSwept(result.IsOk ? "done" : result.Message ?? $"{result.Error}");
         }
     }
 

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using FlyMQ.Admin.Nodes;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -7,31 +10,21 @@ namespace FlyMQ.Admin.Mirrors;
 internal sealed class MirrorController : IAsyncDisposable
 {
     private readonly AdminCluster _cluster;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Job _job;
     private readonly IDisposable _subscription;
-
-    // Guards the loops.
-    private readonly Lock _gate = new();
-    private readonly Dictionary<(Guid Mirror, bool IsWatch), Task> _loops = [];
+    private readonly ConcurrentDictionary<(Guid Mirror, string Part), bool> _running = [];
 
     public MirrorController(AdminCluster cluster)
     {
-        _cluster = cluster;
+        (_cluster, _job) = (cluster, cluster.Backend.Parts.Jobs.New("mirrors"));
         _subscription = cluster.Backend.Parts.Metadata.Subscribe(OnChange);
     }
 
     /// <summary>May be called again.</summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _subscription.Dispose();
-        await _stopping.CancelAsync();
-        Task ended;
-        lock (_gate)
-        {
-            ended = Task.WhenAll(_loops.Values);
-        }
-
-        await ended;
+        return _job.DisposeAsync();
     }
 
     private void OnChange(ClusterChange change)
@@ -41,37 +34,47 @@ internal sealed class MirrorController : IAsyncDisposable
             return;
         }
 
-        lock (_gate)
+        foreach (var mirror in change.After.Mirrors.Values)
         {
-            foreach (var (id, _) in _loops.Where(loop => loop.Value.IsCompleted).ToList())
+            var (name, id) = (mirror.Name, mirror.Id);
+            if (!mirror.IsPromoted)
             {
-                _loops.Remove(id);
+                StartUnlessRunning(mirror, "control", async stopping =>
+                {
+                    using var loop = new MirrorLoop(_cluster, name, id, stopping);
+                    await loop.RunAsync();
+                });
             }
 
-            foreach (var mirror in change.After.Mirrors.Values)
+            if (!mirror.Promoted.IsEmpty)
             {
-                if (!mirror.IsPromoted && !_stopping.IsCancellationRequested && !_loops.ContainsKey((mirror.Id, false)))
+                StartUnlessRunning(mirror, "watch over the source", async stopping =>
                 {
-                    _loops[(mirror.Id, false)] = Task.Run(async () =>
-                    {
-                        using var loop = new MirrorLoop(_cluster, mirror.Name, mirror.Id, _stopping.Token);
-                        await loop.RunAsync();
-                    });
-                }
-
-                if (
-                    !mirror.Promoted.IsEmpty
-                    && !_stopping.IsCancellationRequested
-                    && !_loops.ContainsKey((mirror.Id, true))
-                )
-                {
-                    _loops[(mirror.Id, true)] = Task.Run(async () =>
-                    {
-                        using var watch = new SourceWatch(_cluster, mirror.Name, mirror.Id, _stopping.Token);
-                        await watch.RunAsync();
-                    });
-                }
+                    using var watch = new SourceWatch(_cluster, name, id, stopping);
+                    await watch.RunAsync();
+                });
             }
         }
+    }
+
+    private void StartUnlessRunning(MirrorImage mirror, string part, Func<CancellationToken, Task> loop)
+    {
+        var key = (mirror.Id, part);
+        if (!_running.TryAdd(key, true))
+        {
+            return;
+        }
+
+        _job.Start($"{part} of {mirror.Name}", async stopping =>
+        {
+            try
+            {
+                await loop(stopping);
+            }
+            finally
+            {
+                _running.TryRemove(key, out _);
+            }
+        });
     }
 }

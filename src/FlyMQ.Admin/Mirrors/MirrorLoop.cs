@@ -62,10 +62,6 @@ internal sealed class MirrorLoop(AdminCluster cluster, string name, Guid id, Can
                 await Task.Delay(TimeSpan.FromMilliseconds(TickMs), Parts.Time, stopping);
             }
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The broker stops.
-        }
         finally
         {
             cluster.Backend.Broker.SchemaCopies.Set(id, null);

@@ -31,21 +31,14 @@ internal sealed class SourceWatch(AdminCluster cluster, string name, Guid id, Ca
 
     public async Task RunAsync()
     {
-        try
+        while (Parts.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
         {
-            while (Parts.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
-            {
-                await TickAsync(mirror);
-                var pauseMs = (long)_partitions.Count * MsOfPartition;
-                var pause = TimeSpan.FromMilliseconds(
-                    Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
-                );
-                await Task.Delay(pause, Parts.Time, stopping);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The broker stops.
+            await TickAsync(mirror);
+            var pauseMs = (long)_partitions.Count * MsOfPartition;
+            var pause = TimeSpan.FromMilliseconds(
+                Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
+            );
+            await Task.Delay(pause, Parts.Time, stopping);
         }
     }
 

@@ -2,6 +2,7 @@ using FlyMQ.Admin.Http;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Client.Admin;
+using FlyMQ.Files.Jobs;
 
 namespace FlyMQ.Admin.Nodes;
 
@@ -35,14 +36,15 @@ internal sealed class History : IAsyncDisposable
     private readonly Queue<TopicsSample> _topics = [];
     private readonly List<string> _watched = [];
     private readonly List<Guid> _watchedTopics = [];
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _sampling;
+    private readonly Job _job;
     private volatile Dictionary<Guid, float>? _rates;
 
     public History(AdminBackend backend, AdminEvents events)
     {
         (_backend, _time, _events) = (backend, backend.Parts.Time, events);
-        _sampling = SampleAsync(_stopping.Token);
+        var meter = new TrafficMeter(backend.Broker.Partitions, _time);
+        _job = backend.Parts.Jobs.New("history of the last hour");
+        _job.Start(stopping => SampleAsync(meter, stopping));
     }
 
     public IReadOnlyList<TrafficSample> Traffic()
@@ -116,16 +118,11 @@ internal sealed class History : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await _sampling;
-    }
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
-    private async Task SampleAsync(CancellationToken stopping)
+    private async Task SampleAsync(TrafficMeter meter, CancellationToken stopping)
     {
         const int stepMs = StepSeconds * 1000;
-        var meter = new TrafficMeter(_backend.Broker.Partitions, _time);
         (long Version, Leadership Leaders)? known = null;
         for (var skipped = 0; !stopping.IsCancellationRequested; )
         {
@@ -136,7 +133,7 @@ internal sealed class History : IAsyncDisposable
                 var step = DateTimeOffset.FromUnixTimeMilliseconds(
                     (((now.ToUnixTimeMilliseconds() + 100) / stepMs) + 1) * stepMs
                 );
-                await Task.Delay(step - now, _time, stopping);
+                await _job.PauseAsync(step - now);
                 var image = _backend.Parts.Metadata.Image;
                 known = known?.Version == image.Version ? known : (image.Version, Leadership.Of(image));
                 Keep(_leaders, (Time: step, known.Value.Leaders), static s => s.Time, step);
@@ -148,11 +145,7 @@ internal sealed class History : IAsyncDisposable
                     skipped = await SampleLagAsync(step, stopping) / OffsetsPerStep;
                 }
             }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                // The broker stops.
-            }
-            catch (Exception error)
+            catch (Exception error) when (!(error is OperationCanceledException && stopping.IsCancellationRequested))
             {
                 _events.NotSampled(error);
             }

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Auditing;
 using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
@@ -44,7 +45,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ClusterEvents _events;
     private readonly Action<string> _failed;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly Controller _controller;
     private readonly Heartbeats _heartbeats;
     private readonly MembershipAudit _membership;
@@ -61,14 +62,15 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         Replicas replicas,
         ReplicationOptions options,
         MembershipAudit membership,
-        TimeProvider time,
+        JobBoard jobs,
         ClusterEvents events,
         Action<string> failed
     )
     {
+        var time = jobs.Time;
         (_nodeId, _nodes, _metadata, _condition, _local) = (configs.NodeId, nodes, metadata, condition, local);
         (_replicas, _options, _time, _events, _failed) = (replicas, options, time, events, failed);
-        _loops = new BackgroundLoops(failed);
+        _job = jobs.NewVital("cluster");
         int[] voters = [.. metadata.Voters.Select(voter => voter.NodeId)];
         var state = new ControllerState(options.Controller, configs, Guid.NewGuid) { Voters = [.. voters] };
         _membership = membership;
@@ -103,7 +105,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         _membership.Expect(command);
         if (_isVoter)
         {
-            _loops.Start("The controller", _controller.RunAsync);
+            _job.Start("controller", _controller.RunAsync);
         }
 
         while (await _metadata.ProposeAsync(command, cancellation).ConfigureAwait(false) is var result)
@@ -126,14 +128,14 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
         }
 
         _subscription = _metadata.Subscribe(OnChange);
-        _heartbeats.Start(_loops);
-        _loops.Start("The watch over this node", WatchAsync);
+        _heartbeats.Start(_job);
+        _job.Start("watch over this node", WatchAsync);
     }
 
     /// <summary>Called once the partitions are open. Returns when the controller has unfenced this broker.</summary>
     public async Task JoinAsync(CancellationToken cancellation)
     {
-        await _replicas.StartAsync(_loops, _epoch, _options.ScrubBytesPerSecond, cancellation).ConfigureAwait(false);
+        await _replicas.StartAsync(_job, _epoch, _options.ScrubBytesPerSecond, cancellation).ConfigureAwait(false);
         _isReady = true;
         _heartbeats.SendNow();
         await UntilAsync(() => IsActive(_nodeId), cancellation).ConfigureAwait(false);
@@ -199,7 +201,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Interlocked.Exchange(ref _subscription, null)?.Dispose();
-        return _loops.DisposeAsync();
+        return _job.DisposeAsync();
     }
 
     private bool IsActive(int node) => _metadata.Image.BrokerOrNull(node) is { IsActive: true };

@@ -1,6 +1,6 @@
 using System.Buffers;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
 
@@ -28,11 +28,11 @@ internal sealed class Heartbeats(
 
     private TimeSpan Interval => TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs);
 
-    public void Start(BackgroundLoops loops)
+    public void Start(Job job)
     {
         foreach (var voter in voters)
         {
-            loops.Start($"The heartbeat to node {voter}", ending =>
+            job.Start($"heartbeat to node {voter}", ending =>
                 voter == nodeId ? BeatHereAsync(ending) : BeatAsync(voter, ending)
             );
         }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using FlyMQ.Files;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
@@ -11,7 +12,7 @@ namespace FlyMQ.Broker.Consumption;
 /// It writes them to a file once a minute while records come, and at the end.
 /// </summary>
 /// <remarks>Only that task changes the histories, under the lock. Scrapes read them under the lock.</remarks>
-internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, IFiles files, string dataDir, TimeProvider time, LagEvents events) : IAsyncDisposable
+internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, IFiles files, string dataDir, JobBoard jobs, LagEvents events) : IAsyncDisposable
 {
     public static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1), SaveInterval = TimeSpan.FromMinutes(1);
 
@@ -20,16 +21,15 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
 
     private readonly string _path = Path.Combine(dataDir, ArrivalsFile.Name);
     private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Job _job = jobs.New("arrival times");
     private readonly ConcurrentDictionary<TopicIdPartition, ArrivalHistory> _adopted = new();
     private Dictionary<TopicIdPartition, ArrivalHistory> _histories = [];
     private volatile bool _isLoaded;
-    private Task _running = Task.CompletedTask;
     private volatile bool _hasChanged;
     private bool _isFailureTold;
 
     /// <summary>Call it once the partitions are open.</summary>
-    public void Start() => _running = Task.Run(RunAsync);
+    public void Start() => _job.Start(RunAsync);
 
     /// <returns>How long ago a record arrived, in seconds. Null in the first moment after the start.</returns>
     public double? AgeOf(TopicIdPartition id, Offset offset)
@@ -85,11 +85,7 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAny(_running, Task.Delay(LastSave, time)).ConfigureAwait(false);
-    }
+    public async ValueTask DisposeAsync() => await Task.WhenAny(_job.DisposeAsync().AsTask(), Task.Delay(LastSave, jobs.Time)).ConfigureAwait(false);
 
     /// <summary>Reads the file, and notes the records that it does not tell of.</summary>
     internal void Load()
@@ -167,23 +163,23 @@ internal sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image
         }
     }
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => jobs.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopping)
     {
         Load();
         var saving = Task.CompletedTask;
         long? savedAt = null;
-        while (!_stopping.IsCancellationRequested)
+        while (!stopping.IsCancellationRequested)
         {
-            await Task.Delay(LookInterval, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _job.PauseAsync(LookInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Look();
             // The first records after a start or a pause are saved at once. So records beyond the file came within a minute of it.
-            if (_hasChanged && saving.IsCompleted && (savedAt is null || time.GetElapsedTime(savedAt.Value) >= SaveInterval))
+            if (_hasChanged && saving.IsCompleted && (savedAt is null || jobs.Time.GetElapsedTime(savedAt.Value) >= SaveInterval))
             {
                 // The looks go on while the disk is slow.
                 var content = Encode();
-                (saving, savedAt) = (Task.Run(() => Save(content)), time.GetTimestamp());
+                (saving, savedAt) = (Task.Run(() => Save(content), CancellationToken.None), jobs.Time.GetTimestamp());
             }
         }
 

@@ -1,4 +1,5 @@
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
@@ -20,52 +21,40 @@ internal sealed class LostRecords : IAsyncDisposable
     private readonly Func<ClusterImage> _image;
     private readonly TimeProvider _time;
     private readonly LagEvents _events;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _running;
+    private readonly Job _job;
 
     /// <param name="partitions">Those that groups read.</param>
     /// <param name="metrics">Counts what is lost, and knows where members began to fetch.</param>
     /// <param name="groups">Returns all groups, in numbers.</param>
     /// <param name="image">Says which topics there are.</param>
-    /// <param name="time">The clock.</param>
+    /// <param name="jobs">Makes the job that counts.</param>
     /// <param name="events">Log lines.</param>
     public LostRecords(
-        PartitionSet partitions, GroupMetrics metrics, Func<CancellationToken, ValueTask<IReadOnlyList<GroupFigures>>> groups, Func<ClusterImage> image, TimeProvider time, LagEvents events)
+        PartitionSet partitions, GroupMetrics metrics, Func<CancellationToken, ValueTask<IReadOnlyList<GroupFigures>>> groups, Func<ClusterImage> image, JobBoard jobs, LagEvents events)
     {
-        (_partitions, _metrics, _groups, _image, _time, _events) = (partitions, metrics, groups, image, time, events);
-        _running = Task.Run(RunAsync);
+        (_partitions, _metrics, _groups, _image, _time, _events) = (partitions, metrics, groups, image, jobs.Time, events);
+        _job = jobs.New("count of lost records");
+        _job.Start(RunAsync);
     }
 
     /// <summary>Hears of each group after a deletion, so that a share group without workers notes its dead jobs.</summary>
     public Action<GroupFigures>? Overtaken { get; init; }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopping)
     {
-        try
+        while (true)
         {
-            while (true)
+            var deleted = await _partitions.Deleted.TakeAsync(stopping).ConfigureAwait(false);
+            if (!deleted.Keys.Any(static partition => partition.IsMeasuredHere))
             {
-                var deleted = await _partitions.Deleted.TakeAsync(_stopping.Token).ConfigureAwait(false);
-                if (!deleted.Keys.Any(static partition => partition.IsMeasuredHere))
-                {
-                    continue;
-                }
-
-                var began = _time.GetTimestamp();
-                await TryCountAsync(deleted).ConfigureAwait(false);
-                await Task.Delay(_time.GetElapsedTime(began) * RestFactor, _time, _stopping.Token).ConfigureAwait(false);
+                continue;
             }
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // The broker stops, and its counters with it.
+
+            var began = _time.GetTimestamp();
+            await TryCountAsync(deleted).ConfigureAwait(false);
+            await _job.PauseAsync(_time.GetElapsedTime(began) * RestFactor).ConfigureAwait(false);
         }
     }
 
@@ -73,7 +62,7 @@ internal sealed class LostRecords : IAsyncDisposable
     {
         try
         {
-            var groups = await _groups(_stopping.Token).ConfigureAwait(false);
+            var groups = await _groups(_job.Stopping).ConfigureAwait(false);
             var places = new GroupPlaces(_partitions, _metrics.Owners.Starts, _image());
             foreach (var group in groups)
             {

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using FlyMQ.Coordination;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
@@ -34,7 +35,7 @@ internal sealed class ShardRunner<TShard> : IShardOwner
     private static readonly TimeSpan ShortLoad = TimeSpan.FromSeconds(5);
 
     /// <summary>The wait before a shard that failed is loaded again. It doubles with each load that fails, for a load may read gigabytes.</summary>
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1), LongestRetry = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Retries = new(FirstMs: 1000, LongestMs: 30_000);
 
     /// <summary>How long the owner keeps its thread while there is work. There are fifty shards and a few threads, which connections need too.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(5);
@@ -80,7 +81,7 @@ internal sealed class ShardRunner<TShard> : IShardOwner
     private TShard _shard;
     private long _expectedLogBytes;
     private long _sliceBeganAt;
-    private TimeSpan _retryAfter = FirstRetry;
+    private int _failures;
     private long _armedForMs = long.MaxValue;
     private long _looksForRoomAtMs;
     private long _wakesSettlerAtMs;
@@ -324,8 +325,7 @@ internal sealed class ShardRunner<TShard> : IShardOwner
         catch (Exception e)
         {
             // After any exception the state in memory may differ from the log, so the shard is loaded again.
-            var retryAfter = _retryAfter;
-            _retryAfter = retryAfter * 2 < LongestRetry ? retryAfter * 2 : LongestRetry;
+            var retryAfter = Retries.Pause(_failures++);
             _failed = true;
             // Before the line in the log, because the shard may have filled the heap.
             Unload();
@@ -346,7 +346,7 @@ internal sealed class ShardRunner<TShard> : IShardOwner
         var records = await LoadInTurnAsync().ConfigureAwait(false);
         ExpectLoadOf(0);
         _armedForMs = long.MaxValue;
-        _retryAfter = FirstRetry;
+        _failures = 0;
         _failed = false;
         _loaded = true;
         _firstLoadEnded.TrySetResult();

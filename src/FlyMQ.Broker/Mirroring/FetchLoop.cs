@@ -1,7 +1,7 @@
 using System.Buffers;
 using FlyMQ.Broker.Limits;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Cluster;

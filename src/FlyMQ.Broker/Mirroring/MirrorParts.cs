@@ -1,5 +1,6 @@
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Storage;
@@ -15,11 +16,13 @@ internal sealed record MirrorParts(
     WorkLimits Work,
     MemoryGuard Guard,
     WorkThreads FileReaders,
-    TimeProvider Time,
+    JobBoard Jobs,
     MirrorEvents Events,
     SchemaCopies Schemas
 )
 {
+    public TimeProvider Time => Jobs.Time;
+
     /// <summary>The sources' answers that are being received or appended. A mirror gets no more than it leaves free.</summary>
     public MemoryBudget Answers { get; } = new(Math.Clamp(Work.MemoryBytes / 16, 8 << 20, 256 << 20));
 }

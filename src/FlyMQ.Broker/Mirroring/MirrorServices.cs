@@ -1,4 +1,4 @@
-using FlyMQ.Broker.Replication;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
 
@@ -16,17 +16,16 @@ internal sealed class MirrorServices : IAsyncDisposable
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
     private readonly MirrorParts _parts;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly Signal _changed;
 
     // Replaced by the loop.
     private volatile Dictionary<Guid, SourceLink> _links = [];
 
-    /// <param name="failed">Told why the node cannot go on.</param>
-    public MirrorServices(MirrorParts parts, Action<string> failed)
+    public MirrorServices(MirrorParts parts)
     {
-        (_parts, _loops, _changed) = (parts, new BackgroundLoops(failed), new Signal(parts.Time));
-        _loops.Start("Mirroring", RunAsync);
+        (_parts, _job, _changed) = (parts, parts.Jobs.NewVital("mirrors"), new Signal(parts.Time));
+        _job.Start(RunAsync);
     }
 
     /// <summary>The partitions here have followed a new image, or a leadership has changed. Any thread.</summary>
@@ -38,7 +37,7 @@ internal sealed class MirrorServices : IAsyncDisposable
     /// <summary>The bytes that this node has copied for a mirror since its start. Any thread.</summary>
     public long CopiedBytes(Guid mirrorId) => _links.GetValueOrDefault(mirrorId)?.CopiedBytes ?? 0;
 
-    public ValueTask DisposeAsync() => _loops.DisposeAsync();
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
     private async Task RunAsync(CancellationToken ending)
     {
@@ -52,8 +51,7 @@ internal sealed class MirrorServices : IAsyncDisposable
                 reported =
                     reports.Length > 0 && await TryReportAsync(reports, ending).ConfigureAwait(false) ? reports : [];
                 // Changes come in bursts, and each round looks at all mirrored partitions.
-                await Task.Delay(reports.Length > reported.Length ? RetryPause : Pause, _parts.Time, ending)
-                    .ConfigureAwait(false);
+                await _job.PauseAsync(reports.Length > reported.Length ? RetryPause : Pause).ConfigureAwait(false);
                 if (!isPromoting && reports.Length == 0)
                 {
                     await _changed.WaitAsync(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);

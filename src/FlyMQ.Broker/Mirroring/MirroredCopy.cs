@@ -1,3 +1,4 @@
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Mirroring;
@@ -16,11 +17,10 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     private const int Confirmations = 3,
         ConfirmationMs = 1000;
 
-    private const int FirstRetryMs = 50,
-        LastRetryMs = 2000;
-
     /// <summary>A source that has answered within this time is taken to have nothing newer.</summary>
     private const int FreshMs = 2000;
+
+    private static readonly Backoff Retries = new(FirstMs: 50, LongestMs: 2000);
 
     private readonly Lock _gate = new();
     private volatile MirrorCursor? _cursor;
@@ -28,7 +28,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     private MirroredPartition _news = MirroredPartition.Sound;
     private (MirrorStop Stop, int Count, long SinceMs)? _suspicion;
     private string? _error;
-    private int _retryMs;
+    private int _failures;
     private long _retryAtMs;
     private long _sourceEnd = -1;
     private long _unprovenFrom;
@@ -69,7 +69,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     /// <summary>What its promotion withdraws, once that is read. Only for the caller of <see cref="LedMirror.Follow"/>.</summary>
     public List<Withdrawal>? Withdrawals { get; set; }
 
-    public bool HasFailed => Volatile.Read(ref _retryMs) > 0;
+    public bool HasFailed => Volatile.Read(ref _failures) > 0;
 
     /// <summary>A cursor begins only on a log that is committed. So a partition without followers fills no disk.</summary>
     public bool WantsCursor
@@ -111,8 +111,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
             }
 
             EndCursor();
-            _retryMs = Math.Clamp(2 * _retryMs, FirstRetryMs, LastRetryMs);
-            (_error, _retryAtMs) = (error, nowMs + _retryMs);
+            (_error, _retryAtMs) = (error, nowMs + Retries.PauseMs(_failures++));
         }
 
         wake();
@@ -246,7 +245,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     {
         lock (_gate)
         {
-            (_error, _retryMs, _suspicion) = (null, 0, isPastSuspicion ? null : _suspicion);
+            (_error, _failures, _suspicion) = (null, 0, isPastSuspicion ? null : _suspicion);
         }
     }
 

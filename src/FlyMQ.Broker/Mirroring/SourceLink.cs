@@ -1,5 +1,5 @@
-using FlyMQ.Broker.Replication;
 using FlyMQ.Client.Brokers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Broker.Mirroring;
@@ -22,9 +22,7 @@ internal sealed class SourceLink : IAsyncDisposable
     private readonly MirrorImage _mirror;
     private readonly MirrorParts _parts;
     private readonly Signal _due;
-    private readonly CancellationTokenSource _ending = new();
-    private readonly List<Task> _fetching = [];
-    private readonly Task _routing;
+    private readonly Job _job;
     private ClusterClient? _cluster;
     private ConnectionSettings? _settings;
     private int _isFailing;
@@ -42,7 +40,8 @@ internal sealed class SourceLink : IAsyncDisposable
             parts.Time,
             wake
         );
-        _routing = Task.Run(RouteAsync);
+        _job = parts.Jobs.New($"mirror {mirror.Name}");
+        _job.Start("finding leaders", RouteAsync);
     }
 
     public LedMirror Led { get; }
@@ -96,15 +95,13 @@ internal sealed class SourceLink : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync().ConfigureAwait(false);
-        await _routing.ConfigureAwait(false);
-        await Task.WhenAll(_fetching).ConfigureAwait(false);
+        await _job.DisposeAsync().ConfigureAwait(false);
         _cluster?.Dispose();
     }
 
-    private async Task RouteAsync()
+    private async Task RouteAsync(CancellationToken ending)
     {
-        var (time, ending) = (_parts.Time, _ending.Token);
+        var time = _parts.Time;
         var (refreshedAt, refreshes) = (time.GetTimestamp(), 0);
         try
         {
@@ -119,7 +116,7 @@ internal sealed class SourceLink : IAsyncDisposable
                     await AskAsync(need.Topics, elsewhere, ending).ConfigureAwait(false);
                 }
 
-                await Task.Delay(Pause, time, ending).ConfigureAwait(false);
+                await _job.PauseAsync(Pause).ConfigureAwait(false);
                 var waitMs = need.IsWaiting || need.Topics.Count > 0 ? Pause.TotalMilliseconds : RefreshMs;
                 await _due.WaitAsync(TimeSpan.FromMilliseconds(waitMs), ending).ConfigureAwait(false);
             }
@@ -142,11 +139,9 @@ internal sealed class SourceLink : IAsyncDisposable
             }
 
             var answer = await _cluster.MetadataAsync(topics, elsewhere, ending).ConfigureAwait(false);
-            _fetching.RemoveAll(loop => loop.IsCompleted);
             foreach (var fetcher in Led.OnMetadata(topics, answer))
             {
-                var loop = new FetchLoop(fetcher, this, _settings, _parts);
-                _fetching.Add(Task.Run(() => loop.RunAsync(ending), CancellationToken.None));
+                _job.Start("fetching", new FetchLoop(fetcher, this, _settings, _parts).RunAsync);
             }
         }
         catch (Exception e) when (!ending.IsCancellationRequested)

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
 
@@ -28,10 +28,10 @@ internal sealed class ClusterPositions : IAsyncDisposable
     private readonly KnownGroups _known;
     private readonly TimeProvider _time;
     private readonly PositionEvents _events;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly ArrivalExchange _arrivals;
     private readonly GroupCoordinator _groups;
-    private readonly Action<string> _failed;
+    private readonly JobBoard _jobs;
 
     // Only the rounds of _linking change the links.
     private readonly ConcurrentDictionary<int, Link> _links = [];
@@ -44,15 +44,14 @@ internal sealed class ClusterPositions : IAsyncDisposable
         GroupCoordinator groups,
         KnownGroups known,
         Arrivals arrivals,
-        TimeProvider time,
-        PositionEvents events,
-        Action<string> failed
+        JobBoard jobs,
+        PositionEvents events
     )
     {
-        (_nodeId, _nodes, _metadata, _known, _time, _events) = (nodeId, nodes, metadata, known, time, events);
-        _loops = new BackgroundLoops(failed);
+        (_nodeId, _nodes, _metadata, _known, _time, _events) = (nodeId, nodes, metadata, known, jobs.Time, events);
+        _job = jobs.NewVital("positions of groups");
         _arrivals = new ArrivalExchange(nodeId, arrivals, AskForArrivalsAsync, events);
-        (_groups, _failed, _linking) = (groups, failed, new Rounds(time));
+        (_groups, _jobs, _linking) = (groups, jobs, new Rounds(_time));
         groups.Metrics.Relay = OnChanged;
         nodes.Serve(NodeApi.GroupPositions, HandlePositionsAsync);
         nodes.Serve(NodeApi.RefreshPositions, (peer, _, _) =>
@@ -65,10 +64,10 @@ internal sealed class ClusterPositions : IAsyncDisposable
     public void Start()
     {
         _arrivals.Note(_metadata.Image);
-        _loops.Start("The exchange of arrival times", ending =>
+        _job.Start("exchange of arrival times", ending =>
             new Rounds(_time).RunAsync(token => _arrivals.LookAsync(_metadata.Image, token), Interval, ending)
         );
-        _loops.Start("Following the cluster's nodes", ending => _linking.RunAsync(_ => LinkAsync(), Interval, ending));
+        _job.Start("following the cluster's nodes", ending => _linking.RunAsync(_ => LinkAsync(), Interval, ending));
         _ = _linking.NextAsync();
     }
 
@@ -95,7 +94,7 @@ internal sealed class ClusterPositions : IAsyncDisposable
     /// <summary>May be called again.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _loops.DisposeAsync().ConfigureAwait(false);
+        await _job.DisposeAsync().ConfigureAwait(false);
         foreach (var link in _links.Values)
         {
             await link.DisposeAsync().ConfigureAwait(false);
@@ -120,16 +119,12 @@ internal sealed class ClusterPositions : IAsyncDisposable
                 new Rounds(_time),
                 new Rounds(_time),
                 connection,
-                new BackgroundLoops(_failed)
+                _jobs.NewVital($"positions with node {node}")
             );
-            link.Loops.Start($"Sending positions to node {node}", ending =>
-                link.Sending.RunAsync(sender.SendAsync, Interval, ending)
-            );
+            link.Job.Start("sending", ending => link.Sending.RunAsync(sender.SendAsync, Interval, ending));
             if (node != _nodeId)
             {
-                link.Loops.Start($"Asking node {node} for positions", ending =>
-                    RefreshAsync(node, link.Refreshing, ending)
-                );
+                link.Job.Start("asking", ending => RefreshAsync(node, link.Refreshing, ending));
             }
         }
 
@@ -246,12 +241,12 @@ internal sealed class ClusterPositions : IAsyncDisposable
         Rounds Sending,
         Rounds Refreshing,
         INodeConnection? Connection,
-        BackgroundLoops Loops
+        Job Job
     ) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {
-            await Loops.DisposeAsync().ConfigureAwait(false);
+            await Job.DisposeAsync().ConfigureAwait(false);
             Connection?.Dispose();
         }
     }

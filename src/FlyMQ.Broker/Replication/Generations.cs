@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Limits;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 
 namespace FlyMQ.Broker.Replication;

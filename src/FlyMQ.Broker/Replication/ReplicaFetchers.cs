@@ -1,5 +1,6 @@
 using System.Buffers;
 using FlyMQ.Broker.Limits;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Control;
 using FlyMQ.Metadata.Nodes;
@@ -33,7 +34,7 @@ internal sealed class ReplicaFetchers(
     // Guards the table and the start.
     private readonly Lock _gate = new();
     private readonly Dictionary<int, Source> _sources = [];
-    private (BackgroundLoops Loops, long BrokerEpoch)? _started;
+    private (Job Job, long BrokerEpoch)? _started;
 
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
@@ -64,11 +65,11 @@ internal sealed class ReplicaFetchers(
         }
     }
 
-    public void Start(BackgroundLoops loops, long brokerEpoch)
+    public void Start(Job job, long brokerEpoch)
     {
         lock (_gate)
         {
-            _started = (loops, brokerEpoch);
+            _started = (job, brokerEpoch);
             foreach (var (node, source) in _sources)
             {
                 StartLoop(node, source);
@@ -78,9 +79,9 @@ internal sealed class ReplicaFetchers(
 
     private void StartLoop(int node, Source source)
     {
-        if (_started is var (loops, brokerEpoch))
+        if (_started is var (job, brokerEpoch))
         {
-            loops.Start($"Fetching from node {node}", ending => RunAsync(node, source, brokerEpoch, ending));
+            job.Start($"fetching from node {node}", ending => RunAsync(node, source, brokerEpoch, ending));
         }
     }
 

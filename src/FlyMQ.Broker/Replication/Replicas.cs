@@ -1,6 +1,7 @@
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Control;
@@ -54,12 +55,7 @@ internal sealed class Replicas
     }
 
     /// <summary>Called once the partitions are open. When it returns, the logs found damaged cannot be elected.</summary>
-    public async Task StartAsync(
-        BackgroundLoops loops,
-        long brokerEpoch,
-        long scrubBytesPerSecond,
-        CancellationToken cancellation
-    )
+    public async Task StartAsync(Job job, long brokerEpoch, long scrubBytesPerSecond, CancellationToken cancellation)
     {
         var scrubber = new LogScrubber(scrubBytesPerSecond > 0 ? _partitions.All : []);
         await _threads.EnterAsync();
@@ -70,10 +66,10 @@ internal sealed class Replicas
             await Task.Delay(UpkeepInterval, _time, cancellation).ConfigureAwait(false);
         }
 
-        _fetchers.Start(loops, brokerEpoch);
-        loops.Start("The upkeep of in-sync replicas", ending => UpkeepAsync(brokerEpoch, ending));
-        loops.Start("The count of generations", ending => _generations.RunAsync(brokerEpoch, _threads, ending));
-        loops.Start("The check of logs", ending => ScrubAsync(scrubber, scrubBytesPerSecond, ending));
+        _fetchers.Start(job, brokerEpoch);
+        job.Start("upkeep of in-sync replicas", ending => UpkeepAsync(brokerEpoch, ending));
+        job.Start("count of generations", ending => _generations.RunAsync(brokerEpoch, _threads, ending));
+        job.Start("check of logs", ending => ScrubAsync(scrubber, scrubBytesPerSecond, ending));
     }
 
     /// <summary>Lets the followers catch up before this node hands over, so that no record of acks=1 is lost.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Transactions;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions.Sharing;
@@ -14,13 +15,12 @@ namespace FlyMQ.Broker.Sharing;
 /// </summary>
 internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators, DeadLetterWriter writer)
 {
-    private const int FirstPauseMs = 10,
-        LongestPauseMs = 500;
-
     private const int LettersTogether = 500;
 
     /// <summary>The failures in a row after which the log tells of dead letters. A change of leader causes fewer.</summary>
     private const int ToldAfterFailures = 12;
+
+    private static readonly Backoff Retries = new(FirstMs: 10, LongestMs: 500);
 
     public void Load(LedShare share) => Run(share, LoadAsync);
 
@@ -52,11 +52,7 @@ internal sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators
         });
 
     private Task PauseAsync(LedShare share, int failures) =>
-        Task.Delay(
-            TimeSpan.FromMilliseconds(Math.Min(LongestPauseMs, FirstPauseMs << Math.Min(failures, 10))),
-            parts.Time,
-            share.Ending
-        );
+        Task.Delay(Retries.Pause(failures), parts.Time, share.Ending);
 
     private async Task LoadAsync(LedShare share)
     {

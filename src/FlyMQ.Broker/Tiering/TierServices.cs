@@ -1,8 +1,8 @@
 using FlyMQ.Broker.Coordinators;
-using FlyMQ.Broker.Replication;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Files;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -23,7 +23,7 @@ namespace FlyMQ.Broker.Tiering;
 internal sealed class TierServices : IAsyncDisposable
 {
     private readonly IMetadataQuorum _metadata;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly Savepoints _savepoints;
     private readonly Lazy<IObjectStore>? _store;
     private readonly IDisposable? _subscription;
@@ -37,10 +37,10 @@ internal sealed class TierServices : IAsyncDisposable
         TransactionCoordinator transactions,
         INodeNetwork? nodes,
         TierSettings settings,
-        Action<string> failed
+        JobBoard jobs
     )
     {
-        (_metadata, _loops) = (metadata, new BackgroundLoops(failed));
+        (_metadata, _job) = (metadata, jobs.NewVital("tiering"));
         _store = settings.NewStore is { } newStore ? new Lazy<IObjectStore>(newStore) : null;
         Tiers = new NodeTiers(
             new TierParts
@@ -57,12 +57,12 @@ internal sealed class TierServices : IAsyncDisposable
                 ProposeAsync = ProposeAsync,
                 OnDiskAsync = OnOwnThreadAsync,
                 Discard = local.Discard,
-                PauseAsync = ms => Task.Delay(TimeSpan.FromMilliseconds(ms), settings.Time, _loops.Ending),
+                PauseAsync = ms => _job.PauseAsync(TimeSpan.FromMilliseconds(ms)),
                 MovedAt = settings.MovedAt,
                 Time = settings.Time,
                 NewId = Guid.NewGuid,
                 Events = new TieringEvents(settings.Logger, settings.Time),
-                Stopping = _loops.Ending,
+                Stopping = _job.Stopping,
             }
         );
         var uploads = new GroupUploads(Tiers, groups, partitions);
@@ -71,28 +71,31 @@ internal sealed class TierServices : IAsyncDisposable
         if (_store is not null)
         {
             var (upkeep, catalogs) = (new TierUpkeep(Tiers), new CatalogWriter(Tiers, _savepoints));
-            var ofUpkeep = new RoundPause(Tiers.Parts, () => upkeep.IsInHurry || IsBehindBackup());
-            var ofCatalogs = new RoundPause(Tiers.Parts, () =>
-                metadata.LeaderId == settings.NodeId && catalogs.IsInHurry
-            );
+            var (ofUpkeep, ofCatalogs) = (new Signal(settings.Time), new Signal(settings.Time));
             _subscription = metadata.Subscribe(change =>
             {
                 if (change.After.Tiers?.BackupAt > (change.Before.Tiers?.BackupAt ?? 0))
                 {
                     Volatile.Write(ref _askedAtMs, Tiers.Parts.MonotonicMs());
-                    ofUpkeep.Wake();
-                    ofCatalogs.Wake();
+                    ofUpkeep.Set();
+                    ofCatalogs.Set();
                 }
             });
-            _loops.Start("The upkeep of tiered partitions", _ =>
-                RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync, ofUpkeep)
+            _job.Start("upkeep of tiered partitions", _ =>
+                RepeatAsync(upkeep.RunOnceAsync, upkeep.EndAsync, () =>
+                    PauseAsync(ofUpkeep, upkeep.IsInHurry || IsBehindBackup())
+                )
             );
-            _loops.Start("The writing of catalogs", _ =>
-                RepeatAsync(() => WriteCatalogAsync(catalogs), catalogs.EndAsync, ofCatalogs)
+            _job.Start("writing of catalogs", _ =>
+                RepeatAsync(
+                    () => WriteCatalogAsync(catalogs),
+                    catalogs.EndAsync,
+                    () => PauseAsync(ofCatalogs, metadata.LeaderId == settings.NodeId && catalogs.IsInHurry)
+                )
             );
             var copier = new SourceCopier(Tiers, () => metadata.LeaderId == settings.NodeId);
-            _loops.Start("The copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync, copier.EndAsync));
-            _loops.Start("The upload of groups' offsets", _ => RepeatAsync(uploads.RunOnceAsync));
+            _job.Start("copying of restored objects", _ => RepeatAsync(copier.RunOnceAsync, copier.EndAsync));
+            _job.Start("upload of groups' offsets", _ => RepeatAsync(uploads.RunOnceAsync));
         }
     }
 
@@ -102,7 +105,7 @@ internal sealed class TierServices : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _subscription?.Dispose();
-        await _loops.DisposeAsync().ConfigureAwait(false);
+        await _job.DisposeAsync().ConfigureAwait(false);
         _savepoints.Dispose();
         if (_store is { IsValueCreated: true })
         {
@@ -131,7 +134,15 @@ internal sealed class TierServices : IAsyncDisposable
     private bool IsBehindBackup() =>
         Tiers.Parts.MonotonicMs() < Volatile.Read(ref _askedAtMs) + Tiers.Parts.Options.RoundMs;
 
-    private async Task RepeatAsync(Func<Task> round, Func<Task>? end = null, RoundPause? pause = null)
+    // A backup ends the pause between two rounds early, and shortens the next ones.
+    private Task PauseAsync(Signal backup, bool isInHurry)
+    {
+        var options = Tiers.Parts.Options;
+        var pause = TimeSpan.FromMilliseconds(isInHurry ? options.BackupRoundMs : options.RoundMs);
+        return backup.WaitAsync(pause, _job.Stopping);
+    }
+
+    private async Task RepeatAsync(Func<Task> round, Func<Task>? end = null, Func<Task>? pause = null)
     {
         var parts = Tiers.Parts;
         try
@@ -139,7 +150,7 @@ internal sealed class TierServices : IAsyncDisposable
             while (true)
             {
                 await round().ConfigureAwait(false);
-                await (pause?.WaitAsync() ?? parts.PauseAsync(parts.Options.RoundMs)).ConfigureAwait(false);
+                await (pause?.Invoke() ?? parts.PauseAsync(parts.Options.RoundMs)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (parts.Stopping.IsCancellationRequested)
@@ -152,9 +163,9 @@ internal sealed class TierServices : IAsyncDisposable
     {
         try
         {
-            return await _metadata.ProposeAsync(command, _loops.Ending).ConfigureAwait(false);
+            return await _metadata.ProposeAsync(command, _job.Stopping).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_loops.Ending.IsCancellationRequested)
+        catch (OperationCanceledException) when (_job.Stopping.IsCancellationRequested)
         {
             return new CommandResult(ErrorCode.RequestTimedOut);
         }

@@ -1,3 +1,4 @@
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
@@ -8,12 +9,11 @@ namespace FlyMQ.Broker.Topics;
 /// Registers this process as a broker, which gives its partitions new leader epochs. On a full disk the metadata log may have no room for that. The broker then starts under its last registration,
 /// because only a running broker can delete records. It registers when there is room.
 /// </summary>
-internal sealed class Registration(IMetadataQuorum metadata, TimeProvider time, TopicEvents events) : IAsyncDisposable
+internal sealed class Registration(IMetadataQuorum metadata, JobBoard jobs, TopicEvents events) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly PeriodicTimer _timer = new(RetryInterval, time);
-    private Task _retrying = Task.CompletedTask;
+    private readonly Job _job = jobs.New("registration");
 
     /// <exception cref="InvalidOperationException">The command was refused, and the last registration cannot take its place.</exception>
     public async Task StartAsync(RegisterBroker command, CancellationToken cancellation)
@@ -21,7 +21,6 @@ internal sealed class Registration(IMetadataQuorum metadata, TimeProvider time, 
         var result = await metadata.ProposeAsync(command, cancellation).ConfigureAwait(false);
         if (result.IsOk)
         {
-            _timer.Dispose();
             return;
         }
 
@@ -32,23 +31,20 @@ internal sealed class Registration(IMetadataQuorum metadata, TimeProvider time, 
         }
 
         events.RegistersLater(result.Message);
-        _retrying = RetryAsync(command);
+        var timer = new PeriodicTimer(RetryInterval, jobs.Time);
+        _job.Start(stopping => RetryAsync(command, timer, stopping));
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _timer.Dispose();
-        await _retrying.ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
-    private async Task RetryAsync(RegisterBroker command)
+    // The stop waits for a proposal that is under way.
+    private async Task RetryAsync(RegisterBroker command, PeriodicTimer timer, CancellationToken stopping)
     {
-        while (await _timer.WaitForNextTickAsync().ConfigureAwait(false))
+        using var ticks = timer;
+        do
         {
-            if ((await metadata.ProposeAsync(command).ConfigureAwait(false)).IsOk)
-            {
-                _timer.Dispose();
-            }
+            await ticks.WaitForNextTickAsync(stopping).ConfigureAwait(false);
         }
+        while (!(await metadata.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false)).IsOk);
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
@@ -9,8 +10,7 @@ namespace FlyMQ.Broker.Transactions;
 /// <summary>Brings a transaction's marker to the leaders of its partitions, wherever they are. Any thread.</summary>
 internal sealed class MarkerSender : IDisposable
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10),
-        LongestPause = TimeSpan.FromMilliseconds(320);
+    private static readonly Backoff Retries = new(FirstMs: 10, LongestMs: 320);
 
     /// <summary>Longer than a change of leader takes.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
@@ -46,7 +46,7 @@ internal sealed class MarkerSender : IDisposable
         CancellationToken ending
     )
     {
-        var (began, pause, hasWarned) = (_time.GetTimestamp(), FirstPause, false);
+        var (began, failures, hasWarned) = (_time.GetTimestamp(), 0, false);
         while (await TryAsync(marker, partitions, ending).ConfigureAwait(false) is [var first, ..] failed)
         {
             if (!hasWarned && _time.GetElapsedTime(began) > WarnAfter)
@@ -56,8 +56,7 @@ internal sealed class MarkerSender : IDisposable
                 _events.MarkerDelayed(TransactionEvents.Short(transactionalId), topic, index, first.Error);
             }
 
-            await Task.Delay(pause, _time, ending).ConfigureAwait(false);
-            pause = pause < LongestPause ? 2 * pause : pause;
+            await Task.Delay(Retries.Pause(failures++), _time, ending).ConfigureAwait(false);
             partitions = failed.Select(failure => failure.Partition);
         }
     }

@@ -13,6 +13,7 @@ using FlyMQ.Broker;
 using FlyMQ.Broker.Guarding;
 using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Hosting.Options;
 using FlyMQ.Hosting.Running;
 using FlyMQ.Metadata;
@@ -54,6 +55,7 @@ internal sealed class BrokerHost : IRunningBroker
     private readonly Action<string> _failed;
     private readonly IFiles _files;
     private readonly Embedding? _embedding;
+    private JobBoard _jobs = null!;
     private int _nodeId;
     private Guid _directoryId;
     private readonly AdminCounts _adminCounts = new();
@@ -110,8 +112,9 @@ internal sealed class BrokerHost : IRunningBroker
         {
             var logger = loggers.CreateLogger("FlyMQ.Server");
             var clock = LastTimeFile.ClockOf(files, options.DataDir, time, options.Cluster.IsCluster, logger);
+            host._jobs = new JobBoard(clock, new ServerEvents(logger).JobFailed, failed);
             await host.RunAsync(options, loggers, levels, watch, clock, cancellation);
-            host._lastTime = new LastTimeFile(files, options.DataDir, clock, logger);
+            host._lastTime = new LastTimeFile(files, options.DataDir, clock, host._jobs, logger);
             return host;
         }
         catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)
@@ -131,6 +134,7 @@ internal sealed class BrokerHost : IRunningBroker
         var limits = _broker.NetworkLimits;
         return new ServingFacts
         {
+            FailedJobs = _jobs.Failed,
             StoreFailure = _logs.Failure,
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
@@ -381,7 +385,7 @@ internal sealed class BrokerHost : IRunningBroker
         _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs, Registry = registry } : null;
         var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, options.Schemas.Enabled ? registry : null, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
-        var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
+        var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, _jobs, loggers) : null;
         AdminAddress.Announce(_files, options, listener?.Bound, isPartOfTrail: cluster is not null, events);
         return listener;
     }
@@ -409,7 +413,7 @@ internal sealed class BrokerHost : IRunningBroker
         var schemas = options.Schemas;
         var api = new RegistryApi(
             parts, registry, remote => _broker.NewAdminClient(SchemaKeys.Section.Name, remote), new(options.Admin.TrustedProxies, loggers), new(loggers.CreateLogger("FlyMQ.Schemas"), schemas.IsAskedFor));
-        return new AdminListener(schemas.Listen, api, schemas.Tls ? _broker.UseAdminTls : null, loggers);
+        return new AdminListener(schemas.Listen, api, schemas.Tls ? _broker.UseAdminTls : null, _jobs, loggers);
     }
 
     // Exporters read certificates from files. A wrong file must stop the start before clients connect.
@@ -417,9 +421,9 @@ internal sealed class BrokerHost : IRunningBroker
     {
         _tracing = options.Tracing.Enabled ? new OtlpTracing(options.Tracing, resource, loggers, time, (ulong)Random.Shared.NextInt64()) : null;
         _otlpMetrics = options.OtlpMetrics.Enabled
-            ? new OtlpMetrics(options.OtlpMetrics, resource, exports, time, loggers)
+            ? new OtlpMetrics(options.OtlpMetrics, resource, exports, _jobs, loggers)
             : null;
-        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, time, loggers) : null;
+        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, _jobs, loggers) : null;
     }
 
     /// <summary>Starts the metadata quorum. On the first start of a data folder it founds the cluster.</summary>
@@ -490,6 +494,7 @@ internal sealed class BrokerHost : IRunningBroker
         Authentication = _audit is null ? null : new AuditedLogins(_audit),
         Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
         Time = time,
+        Jobs = _jobs,
         Loggers = loggers,
         LogLevels = levels,
         Failed = _failed,

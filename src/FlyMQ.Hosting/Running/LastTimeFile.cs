@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using FlyMQ.Files;
 using FlyMQ.Files.Clocks;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Records;
 using FlyMQ.Storage;
 using Microsoft.Extensions.Logging;
@@ -24,19 +25,18 @@ internal sealed partial class LastTimeFile : IAsyncDisposable
     private readonly string _path;
     private readonly SteadyClock _clock;
     private readonly ILogger _logger;
-    private readonly PeriodicTimer _timer;
-    private readonly Task _saving;
+    private readonly Job _job;
     private bool _hasFailed;
 
     /// <summary>Saves the time now, and then every minute.</summary>
-    public LastTimeFile(IFiles files, string dataDir, SteadyClock clock, ILogger logger)
+    public LastTimeFile(IFiles files, string dataDir, SteadyClock clock, JobBoard jobs, ILogger logger)
     {
         _files = files;
         _path = Path.Combine(dataDir, Name);
         _clock = clock;
         _logger = logger;
-        _timer = new PeriodicTimer(Interval, clock);
-        _saving = SaveOftenAsync();
+        _job = jobs.New("saving of the time");
+        _job.Repeat(Interval, _ => SaveAsync(), beginsNow: true);
     }
 
     /// <summary>A node's clock, which knows the time of the last run.</summary>
@@ -57,14 +57,10 @@ internal sealed partial class LastTimeFile : IAsyncDisposable
     public async Task StopAsync()
     {
         await DisposeAsync();
-        await OwnThread.Start(Save, TaskScheduler.Default);
+        await SaveAsync();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _timer.Dispose();
-        await _saving;
-    }
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
     private static LastTime? Read(IFiles files, string path) =>
         AtomicFile.TryRead(files, path) is { Length: Size } bytes
@@ -104,13 +100,7 @@ internal sealed partial class LastTimeFile : IAsyncDisposable
     )]
     private static partial void NotSaved(ILogger logger, string path, string reason);
 
-    private async Task SaveOftenAsync()
-    {
-        do
-        {
-            await OwnThread.Start(Save, TaskScheduler.Default).ConfigureAwait(false);
-        } while (await _timer.WaitForNextTickAsync().ConfigureAwait(false));
-    }
+    private Task SaveAsync() => OwnThread.Start(Save, TaskScheduler.Default);
 
     private void Save()
     {

@@ -85,4 +85,7 @@ internal sealed partial class ServerEvents(ILogger logger)
 
     [LoggerMessage(7040, LogLevel.Information, "Node {Founder} founds the cluster. The first password of the user admin is that node's, and it shows it")]
     public partial void WaitsForFounder(int founder);
+
+    [LoggerMessage(7041, LogLevel.Error, "The job \"{Job}\" has failed. The broker goes on without it; a restart brings it back")]
+    public partial void JobFailed(string job, Exception error);
 }

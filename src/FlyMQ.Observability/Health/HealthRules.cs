@@ -13,6 +13,7 @@ internal static class HealthRules
     public static HealthVerdict Judge(HealthFacts facts, long ageMs, HealthLimits limits)
     {
         var process = ProcessProblem(facts, ageMs, limits);
+        var jobs = JobsProblem(facts);
         var recovery = RecoveryProblem(facts);
         var storage = StorageProblem(facts, limits);
         var cluster = ClusterProblem(facts);
@@ -27,7 +28,7 @@ internal static class HealthRules
         var canary = CanaryProblem(facts, limits);
         var security = SecurityProblem(facts);
         var listeners = facts.Serving?.Cluster?.Listeners;
-        Problem?[] all = [process, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary, security, listeners];
+        Problem?[] all = [process ?? jobs, recovery, journal, settler, metadata, storage, cluster, memory, logs, groups, connections, pool, canary, security, listeners];
 
         var helpedByRestart = facts.Phase == HealthPhase.Failed || ageMs > limits.StaleAfterMs ? process : HelpedByRestart(journal, facts) ?? settler ?? metadata;
         var unready = process ?? recovery ?? HelpedByRestart(journal, facts) ?? settler ?? metadata ?? SilentDiskProblem(facts, limits) ?? UnreadyInCluster(cluster, facts)
@@ -41,7 +42,7 @@ internal static class HealthRules
                     new StorageCheck(storage, facts.Probe.LatencyMs),
                     new ClusterCheck(cluster, facts.Serving?.LeaderId is { } leader ? string.Create(CultureInfo.InvariantCulture, $"node-{leader}") : null),
                     new MemoryCheck(memory, facts.UsedMb, facts.LimitMb),
-                    new HealthCheck(process),
+                    new HealthCheck(process ?? jobs),
                     new RecoveryCheck(recovery, recovery is null ? null : facts.RecoveryPercent, recovery is null ? null : facts.RecoverySecondsLeft),
                     new HealthCheck(journal),
                     new HealthCheck(settler),
@@ -69,6 +70,10 @@ internal static class HealthRules
         { Phase: HealthPhase.Starting, Recovering: false } => new Problem("starting", OneLine(facts.WaitsFor ?? "The broker starts.")),
         _ => null,
     };
+
+    private static Problem? JobsProblem(HealthFacts facts) => facts.Serving is { FailedJobs: [_, ..] failed }
+        ? new Problem("job_failed", OneLine($"Work in the background has failed ({string.Join("; ", failed)}); the broker's log says why."), Severe: false)
+        : null;
 
     private static Problem? RecoveryProblem(HealthFacts facts) => facts switch
     {

@@ -8,6 +8,9 @@ namespace FlyMQ.Server.Health;
 /// <summary>Facts about a broker that serves clients. Reading them takes no lock of the message path and never waits.</summary>
 public sealed record ServingFacts
 {
+    /// <summary>The names of the background jobs that have failed.</summary>
+    public IReadOnlyList<string> FailedJobs { get; init; } = [];
+
     /// <summary>Why the store takes no more writes until a restart.</summary>
     public string? StoreFailure { get; init; }
 

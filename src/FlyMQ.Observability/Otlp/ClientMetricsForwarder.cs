@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using FlyMQ.Broker.Telemetry;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
 
@@ -19,8 +20,7 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     private readonly OtlpSender _endpoint;
     private readonly EndpointState _state;
     private readonly Channel<ReadOnlyMemory<byte>> _queue = Channel.CreateBounded<ReadOnlyMemory<byte>>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
-    private readonly CancellationTokenSource _ending = new();
-    private readonly Task _running;
+    private readonly Job _job;
     private long _queuedBytes;
     private long _forwarded;
     private long _droppedFull;
@@ -29,13 +29,14 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     private long _droppedTooLarge;
 
     /// <exception cref="InvalidDataException">A file that the connection names cannot be used.</exception>
-    public ClientMetricsForwarder(OtlpConnection connection, TimeProvider time, ILoggerFactory loggers)
+    public ClientMetricsForwarder(OtlpConnection connection, JobBoard jobs, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("FlyMQ.ClientMetrics");
         var events = new ForwarderEvents(logger);
-        _endpoint = new OtlpSender(connection, OtlpSignal.Metrics, time, logger);
+        _endpoint = new OtlpSender(connection, OtlpSignal.Metrics, jobs.Time, logger);
         _state = new EndpointState(reason => events.NotTaken(connection.Target, reason), _ => events.TakenAgain(connection.Target));
-        _running = Task.Run(RunAsync);
+        _job = jobs.New("forwarding of clients' metrics");
+        _job.Start(RunAsync);
     }
 
     public long Forwarded => Interlocked.Read(ref _forwarded);
@@ -67,15 +68,14 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     {
         _queue.Writer.TryComplete();
         _endpoint.StopRetrying();
-        _ending.CancelAfter(StopLimit);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _job.EndedAsync().WaitAsync(StopLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _job.DisposeAsync().ConfigureAwait(false);
         _endpoint.Dispose();
-        _ending.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopping)
     {
-        await foreach (var data in _queue.Reader.ReadAllAsync(_ending.Token).ConfigureAwait(false))
+        await foreach (var data in _queue.Reader.ReadAllAsync(stopping).ConfigureAwait(false))
         {
             Interlocked.Add(ref _queuedBytes, -data.Length);
             var rejected = await SendAsync(data).ConfigureAwait(false);
@@ -88,7 +88,7 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
     {
         try
         {
-            var delivery = await _endpoint.SendAsync(data, _ending.Token).ConfigureAwait(false);
+            var delivery = await _endpoint.SendAsync(data, _job.Stopping).ConfigureAwait(false);
             if (delivery.Problem is null)
             {
                 _state.Took();
@@ -97,7 +97,7 @@ internal sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDi
 
             _state.Refused(delivery.Problem);
         }
-        catch (OperationCanceledException) when (_ending.IsCancellationRequested)
+        catch (OperationCanceledException) when (_job.Stopping.IsCancellationRequested)
         {
             // At the end what is left is given up, which says nothing of the endpoint.
         }

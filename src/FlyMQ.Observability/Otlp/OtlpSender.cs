@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Headers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
 
@@ -12,8 +13,7 @@ namespace FlyMQ.Observability.Otlp;
 /// </summary>
 internal sealed class OtlpSender : IDisposable
 {
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(250),
-        LongestBackoff = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Retries = new(FirstMs: 250, LongestMs: 5000);
 
     /// <summary>One wrong answer must not end the export for days.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
@@ -147,13 +147,13 @@ internal sealed class OtlpSender : IDisposable
 
         var deadline = Now + _timeout;
         var hasPaused = false;
-        for (var backoff = FirstBackoff; ; backoff = Min(2 * backoff, LongestBackoff))
+        for (var failures = 0; ; failures++)
         {
             var isLast = _stopping.Task.IsCompleted;
-            var answer = await AttemptAsync(body, Max(deadline - Now, Min(_timeout, FirstBackoff)), cancellation)
+            var answer = await AttemptAsync(body, Max(deadline - Now, Min(_timeout, Retries.Pause(0))), cancellation)
                 .ConfigureAwait(false);
             // The jitter keeps many brokers from coming back together.
-            var next = Now + (backoff * (0.8 + (0.4 * Random.Shared.NextDouble())));
+            var next = Now + (Retries.Pause(failures) * (0.8 + (0.4 * Random.Shared.NextDouble())));
             if (answer.RetryAfter is { } pause)
             {
                 _pausedUntil = Now + Min(pause, LongestPause);

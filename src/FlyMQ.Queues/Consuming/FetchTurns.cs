@@ -1,3 +1,5 @@
+using FlyMQ.Files.Jobs;
+
 namespace FlyMQ.Queues.Consuming;
 
 /// <summary>
@@ -114,7 +116,7 @@ internal sealed class FetchTurns(long lapseMs)
 internal sealed class Fetcher
 {
     /// <summary>Wakes the session's loop.</summary>
-    public Signal Work { get; } = new();
+    public Signal Work { get; } = new(TimeProvider.System);
 
     /// <summary>Set by the session. False while its broker leads no assigned partition.</summary>
     public bool HasPartitions

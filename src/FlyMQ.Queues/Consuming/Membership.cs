@@ -21,7 +21,7 @@ internal sealed class Membership(
     private const int FirstIntervalMs = 50;
 
     private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Backoff _backoff = new(settings.Events, lifetime);
+    private readonly Setbacks _setbacks = new(settings.Events, lifetime);
     private BrokerConnection? _coordinator;
     private int _epoch = JoinEpoch;
     private long _intervalMs;
@@ -56,7 +56,7 @@ internal sealed class Membership(
             {
                 // Locks belong to the sessions with the leaders, so the jobs in hand outlast this.
                 _epoch = JoinEpoch;
-                return _backoff.NextMs();
+                return _setbacks.NextMs();
             }
 
             Require(answer, $"be a member of the group {settings.Group} for {string.Join(", ", settings.Topics)}");
@@ -69,7 +69,7 @@ internal sealed class Membership(
             }
 
             _joined.TrySetResult();
-            _backoff.Reset();
+            _setbacks.Reset();
             return (int)_intervalMs;
         }
         catch (IOException e)
@@ -77,8 +77,8 @@ internal sealed class Membership(
             // The lost answer may have had an assignment. A member that joins again is sent its whole one.
             _epoch = JoinEpoch;
             Disconnect();
-            _backoff.Report(e);
-            return _backoff.NextMs();
+            _setbacks.Report(e);
+            return _setbacks.NextMs();
         }
         catch (OperationCanceledException) when (lifetime.Stopping.IsCancellationRequested)
         {

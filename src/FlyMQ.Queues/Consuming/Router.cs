@@ -1,4 +1,5 @@
 using FlyMQ.Client.Brokers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Queues.Sessions;
@@ -22,8 +23,8 @@ internal sealed class Router(ConsumerSettings settings, ClusterClient cluster, I
     private const int AnswersPerBroker = 4;
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Signal _doubt = new();
-    private readonly Backoff _backoff = new(settings.Events, lifetime);
+    private readonly Signal _doubt = new(TimeProvider.System);
+    private readonly Setbacks _setbacks = new(settings.Events, lifetime);
     private readonly Dictionary<int, ShareSession> _sessions = [];
     private readonly List<Task> _loops = [];
     private readonly HashSet<string> _missing = [];
@@ -52,12 +53,14 @@ internal sealed class Router(ConsumerSettings settings, ClusterClient cluster, I
         {
             var isComplete = await RefreshAsync(elsewhere: tries % AnswersPerBroker == 0).ConfigureAwait(false);
             var refreshedMs = Environment.TickCount64;
-            await Task.Delay(_backoff.NextMs(), lifetime.Stopping).ConfigureAwait(false);
-            await _doubt.WaitAsync(isComplete ? RefreshMs : 0, lifetime.Stopping).ConfigureAwait(false);
+            await Task.Delay(_setbacks.NextMs(), lifetime.Stopping).ConfigureAwait(false);
+            await _doubt
+                .WaitAsync(TimeSpan.FromMilliseconds(isComplete ? RefreshMs : 0), lifetime.Stopping)
+                .ConfigureAwait(false);
             if (Environment.TickCount64 - refreshedMs > TroubleMs)
             {
                 tries = 0;
-                _backoff.Reset();
+                _setbacks.Reset();
             }
         }
     }
@@ -77,7 +80,7 @@ internal sealed class Router(ConsumerSettings settings, ClusterClient cluster, I
         }
         catch (IOException e)
         {
-            _backoff.Report(e);
+            _setbacks.Report(e);
             return false;
         }
     }

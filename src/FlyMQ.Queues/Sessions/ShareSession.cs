@@ -1,4 +1,5 @@
 using FlyMQ.Client.Brokers;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.Queues.Consuming;
@@ -15,7 +16,7 @@ internal sealed class ShareSession(ConsumerSettings settings, Inbox inbox, Signa
 {
     private readonly Lock _gate = new();
     private readonly HeldLocks _held = new(settings.MaxProcessingMs) { RenewsUnread = settings.Prefetch > 0 };
-    private readonly Backoff _backoff = new(settings.Events, lifetime);
+    private readonly Setbacks _setbacks = new(settings.Events, lifetime);
     private volatile Route? _route;
     private SessionConnection? _connection;
     private long _nextFetchMs;
@@ -130,7 +131,7 @@ internal sealed class ShareSession(ConsumerSettings settings, Inbox inbox, Signa
 
     private async Task WaitAsync(long untilMs) =>
         await Fetcher
-            .Work.WaitAsync(untilMs - NowMs, lifetime.Stopping)
+            .Work.WaitAsync(TimeSpan.FromMilliseconds(Math.Clamp(untilMs - NowMs, 0, int.MaxValue)), lifetime.Stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task TakeTurnAsync(Route route, FetchTurn turn, CancellationToken unread)
@@ -185,7 +186,7 @@ internal sealed class ShareSession(ConsumerSettings settings, Inbox inbox, Signa
         // A partition that fails must not slow down those that have jobs.
         if (failure is null)
         {
-            _backoff.Reset();
+            _setbacks.Reset();
         }
         else if (jobs.Count == 0)
         {
@@ -307,8 +308,8 @@ internal sealed class ShareSession(ConsumerSettings settings, Inbox inbox, Signa
 
     private void PauseFetching(IOException failure)
     {
-        _nextFetchMs = Math.Max(_nextFetchMs, NowMs + _backoff.NextMs());
-        _backoff.Report(failure);
+        _nextFetchMs = Math.Max(_nextFetchMs, NowMs + _setbacks.NextMs());
+        _setbacks.Report(failure);
         doubt.Set();
     }
 

@@ -21,7 +21,7 @@ internal sealed class CatalogWriter(NodeTiers tiers, ISavepoints? savepoints = n
     private const long FirstSweepMs = 600_000;
 
     private readonly TierParts _parts = tiers.Parts;
-    private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly RetryPause _backoff = new(tiers.Parts);
     private readonly InheritedConfigsUpkeep _inherited = new(tiers.Parts);
     private readonly long _startedMs = tiers.Parts.MonotonicMs();
     private ClusterImage? _written;

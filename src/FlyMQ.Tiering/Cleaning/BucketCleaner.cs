@@ -19,7 +19,7 @@ internal sealed class BucketCleaner(NodeTiers tiers)
     private const int RetriesOfPause = 60;
 
     private readonly TierParts _parts = tiers.Parts;
-    private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly RetryPause _backoff = new(tiers.Parts);
     private readonly Dictionary<LedTier, Schedule> _schedules = [];
     private readonly List<Schedule> _queue = [];
     private Task _worker = Task.CompletedTask;

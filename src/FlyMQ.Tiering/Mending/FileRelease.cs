@@ -12,7 +12,7 @@ internal sealed class FileRelease(NodeTiers tiers)
     private const int LooksAtOnce = 8;
     private const int LooksOfListing = 64;
 
-    private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly RetryPause _backoff = new(tiers.Parts);
     private readonly Pauses _pauses = new(tiers.Parts);
     private Task _worker = Task.CompletedTask;
 

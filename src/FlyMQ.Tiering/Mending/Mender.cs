@@ -12,7 +12,7 @@ namespace FlyMQ.Tiering.Mending;
 internal sealed class Mender(NodeTiers tiers)
 {
     private readonly TierParts _parts = tiers.Parts;
-    private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly RetryPause _backoff = new(tiers.Parts);
     private readonly Pauses _pauses = new(tiers.Parts);
     private Task _worker = Task.CompletedTask;
 

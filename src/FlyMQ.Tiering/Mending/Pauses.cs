@@ -1,3 +1,5 @@
+using FlyMQ.Files.Jobs;
+
 namespace FlyMQ.Tiering.Mending;
 
 /// <summary>
@@ -6,9 +8,9 @@ namespace FlyMQ.Tiering.Mending;
 /// </summary>
 internal sealed class Pauses(TierParts parts)
 {
-    private const int MaxDoublings = 8;
+    private const long LongestFactor = 256;
 
-    private readonly Dictionary<TieredLog, (object? State, int Doublings, long UntilMs)> _pauses = [];
+    private readonly Dictionary<TieredLog, (object? State, int Failures, long UntilMs)> _pauses = [];
 
     /// <param name="state">A pause ends when this is no longer the same.</param>
     public bool IsOver(TieredLog log, object? state) =>
@@ -16,13 +18,11 @@ internal sealed class Pauses(TierParts parts)
 
     public void Note(TieredLog log, object? state, bool hasSucceeded)
     {
-        var doublings =
-            _pauses.Remove(log, out var last) && Equals(last.State, state)
-                ? Math.Min(last.Doublings + 1, MaxDoublings)
-                : 0;
+        var failures = _pauses.Remove(log, out var last) && Equals(last.State, state) ? last.Failures : 0;
         if (!hasSucceeded)
         {
-            _pauses[log] = (state, doublings, parts.MonotonicMs() + ((long)parts.Options.RetryMs << doublings));
+            var backoff = new Backoff(parts.Options.RetryMs, LongestMs: LongestFactor * parts.Options.RetryMs);
+            _pauses[log] = (state, failures + 1, parts.MonotonicMs() + backoff.PauseMs(failures));
         }
     }
 

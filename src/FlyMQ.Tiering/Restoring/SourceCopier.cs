@@ -23,7 +23,7 @@ internal sealed class SourceCopier(NodeTiers tiers, Func<bool> isController)
     private const int LeastRetriesOfPause = 16;
 
     private readonly TierParts _parts = tiers.Parts;
-    private readonly Backoff _backoff = new(tiers.Parts);
+    private readonly RetryPause _backoff = new(tiers.Parts);
 
     // The round's.
     private readonly HashSet<TopicIdPartition> _haveManifests = [];

@@ -17,8 +17,8 @@ internal sealed class LedTier(TieredLog log, LeaderEpoch epoch, NodeTiers tiers)
 {
     private readonly TierParts _parts = tiers.Parts;
     private readonly UploadLag _lag = new(tiers.Parts.Options.MaxLagMs);
-    private readonly Backoff _uploads = new(tiers.Parts);
-    private readonly Backoff _downloads = new(tiers.Parts);
+    private readonly RetryPause _uploads = new(tiers.Parts);
+    private readonly RetryPause _downloads = new(tiers.Parts);
     private readonly LedBackup _backup = new(log, epoch);
     private readonly ExpiryWait _expiry = new(log, tiers.Parts);
 

@@ -4,6 +4,7 @@ using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Lag;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Coordination.Groups;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
@@ -300,7 +301,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
 
         IReadOnlyList<GroupFigures> groups = [Group("behind", orders[0], 2), Group("ahead", orders[0], 9)];
         metrics.Owners.Starts.Note("ahead", orders[1].Id, new Offset(10));
-        await using var lost = new LostRecords(_partitions, metrics, _ => new(groups), () => _metadata.Image, _time, new LagEvents(NullLogger.Instance));
+        await using var lost = new LostRecords(_partitions, metrics, _ => new(groups), () => _metadata.Image, Jobs, new LagEvents(NullLogger.Instance));
         async Task CheckAsync(params (Partition, long)[] expected) => await Until.TrueAsync(
             () =>
             {
@@ -397,7 +398,7 @@ public sealed class GroupLagsTests : IAsyncLifetime
     {
         var orders = await CreateAsync("orders");
         var path = Path.Combine(_folder, ArrivalsFile.Name);
-        await using var running = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, _time, new LagEvents(NullLogger.Instance));
+        await using var running = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, Jobs, new LagEvents(NullLogger.Instance));
         running.Start();
         foreach (var end in new[] { 3, 6, 9 })
         {
@@ -508,9 +509,11 @@ public sealed class GroupLagsTests : IAsyncLifetime
 
     private static (double? Trend, double? CatchUpSeconds) Pace(PartitionLag lag) => (lag.Trend, lag.CatchUpSeconds);
 
+    private JobBoard Jobs => new(_time, (job, error) => Assert.Fail($"{job}: {error}"), Assert.Fail);
+
     private Arrivals LoadArrivals()
     {
-        var arrivals = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, _time, new LagEvents(NullLogger.Instance));
+        var arrivals = new Arrivals(_partitions, () => _metadata.Image, OsFiles.Instance, _folder, Jobs, new LagEvents(NullLogger.Instance));
         arrivals.Load();
         return arrivals;
     }

@@ -5,6 +5,7 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Telemetry;
 using FlyMQ.Broker.Topics;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -57,7 +58,7 @@ public class TestBroker : IAsyncLifetime
         await Metadata.ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), Features));
         var options = new LogStoreOptions { DataDir = _folder, MinFreeBytes = 0, JournalFileBytes = 1 << 20, JournalBytes = 4 << 20, ChunkBytes = 256 << 10, Threads = Flushes };
         _logs = LogStore.Open(OsFiles.Instance, Change(options), _ => new LogConfig(), TimeProvider.System, _faults.CreateLogger("FlyMQ.Storage"));
-        _broker = new KafkaBroker(Change(new BrokerParts
+        var parts = Change(new BrokerParts
         {
             NodeId = NodeId,
             Rack = "rack-a",
@@ -75,11 +76,15 @@ public class TestBroker : IAsyncLifetime
             Measuring = MeasuringLimits.None,
             Telemetry = new TelemetryLimits(),
             Time = TimeProvider.System,
+            Jobs = JobsOn(TimeProvider.System),
             Loggers = _faults,
             LogLevels = LogLevels,
             Failed = _faults.Add,
-        }));
+        });
+        _broker = new KafkaBroker(parts with { Jobs = JobsOn(parts.Time) });
         await _broker.StartAsync(CancellationToken.None);
+
+        JobBoard JobsOn(TimeProvider time) => new(time, (job, error) => _faults.Add($"{job}: {error}"), _faults.Add);
     }
 
     /// <inheritdoc cref="FaultLog.Take"/>

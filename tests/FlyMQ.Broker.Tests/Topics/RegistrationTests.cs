@@ -1,4 +1,5 @@
 using FlyMQ.Broker.Topics;
+using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
@@ -56,5 +57,5 @@ public sealed class RegistrationTests
 
     private static RegisterBroker At(int port) => new(Guid.NewGuid(), Node, Guid.NewGuid(), [new BrokerEndpoint("clients", "localhost", port, 0)], Rack: null, StartFenced: false);
 
-    private Registration NewRegistration() => new(_metadata, _time, new TopicEvents(NullLogger.Instance));
+    private Registration NewRegistration() => new(_metadata, new JobBoard(_time, (job, error) => Assert.Fail($"{job}: {error}"), Assert.Fail), new TopicEvents(NullLogger.Instance));
 }

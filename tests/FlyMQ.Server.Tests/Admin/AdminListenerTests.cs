@@ -48,5 +48,5 @@ public sealed class AdminListenerTests
     }
 
     private static AdminListener Listener(int port) => new(
-        new ListenAddress("127.0.0.1", port), new AdminApi(_ => throw new InvalidOperationException("There is no broker."), new(), new AdminCounts(), TimeProvider.System, NullLoggerFactory.Instance), tls: null, NullLoggerFactory.Instance);
+        new ListenAddress("127.0.0.1", port), new AdminApi(_ => throw new InvalidOperationException("There is no broker."), new(), new AdminCounts(), TimeProvider.System, NullLoggerFactory.Instance), tls: null, SoundJobs.On(TimeProvider.System), NullLoggerFactory.Instance);
 }

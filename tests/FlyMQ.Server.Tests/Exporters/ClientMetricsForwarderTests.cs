@@ -16,7 +16,7 @@ public sealed class ClientMetricsForwarderTests
         await using var endpoint = new Endpoint();
         var lines = new LogLines();
         var connection = To(endpoint.Address) with { Headers = new Dictionary<string, string> { ["Authorization"] = "Bearer secret" } };
-        await using var forwarder = new ClientMetricsForwarder(connection, new SkippingTime(), lines);
+        await using var forwarder = new ClientMetricsForwarder(connection, SoundJobs.On(new SkippingTime()), lines);
         forwarder.Forward(new byte[] { 1, 2, 3 });
         forwarder.Forward(new byte[] { 4, 5 });
         await UntilAsync(() => forwarder.Forwarded == 2);
@@ -31,7 +31,7 @@ public sealed class ClientMetricsForwarderTests
     {
         await using var endpoint = new Endpoint { Status = 503 };
         var lines = new LogLines();
-        await using var forwarder = new ClientMetricsForwarder(To(endpoint.Address), new SkippingTime(), lines);
+        await using var forwarder = new ClientMetricsForwarder(To(endpoint.Address), SoundJobs.On(new SkippingTime()), lines);
         for (var i = 0; i < 5; i++)
         {
             forwarder.Forward(new byte[] { 1 });
@@ -51,7 +51,7 @@ public sealed class ClientMetricsForwarderTests
     public async Task A_push_of_which_the_endpoint_rejects_points_is_counted()
     {
         await using var server = await MockServer.StartAsync((context, _) => context.Response.Body.WriteAsync(Convert.FromHexString("0A020801")).AsTask());
-        await using var forwarder = new ClientMetricsForwarder(To(server.Url), TimeProvider.System, new LogLines());
+        await using var forwarder = new ClientMetricsForwarder(To(server.Url), SoundJobs.On(TimeProvider.System), new LogLines());
         // One gauge with one point.
         forwarder.Forward(Convert.FromHexString("0A08120612042A020A00"));
         await UntilAsync(() => forwarder.DroppedRejected == 1);
@@ -66,7 +66,7 @@ public sealed class ClientMetricsForwarderTests
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         taken.Stop();
         var lines = new LogLines();
-        await using var forwarder = new ClientMetricsForwarder(To($"http://127.0.0.1:{port}/v1/metrics"), new SkippingTime(), lines);
+        await using var forwarder = new ClientMetricsForwarder(To($"http://127.0.0.1:{port}/v1/metrics"), SoundJobs.On(new SkippingTime()), lines);
         forwarder.Forward(new byte[] { 1 });
         await UntilAsync(() => forwarder.DroppedFailed == 1);
         Assert.Single(lines.All);
@@ -77,7 +77,7 @@ public sealed class ClientMetricsForwarderTests
     {
         using var mute = new TcpListener(IPAddress.Loopback, 0);
         mute.Start();
-        var forwarder = new ClientMetricsForwarder(To($"http://127.0.0.1:{((IPEndPoint)mute.LocalEndpoint).Port}/v1/metrics"), TimeProvider.System, new LogLines());
+        var forwarder = new ClientMetricsForwarder(To($"http://127.0.0.1:{((IPEndPoint)mute.LocalEndpoint).Port}/v1/metrics"), SoundJobs.On(TimeProvider.System), new LogLines());
         // Number first, then bytes: at most 16 MiB of the largest there are.
         for (var i = 0; i < 1000; i++)
         {
@@ -87,7 +87,7 @@ public sealed class ClientMetricsForwarderTests
         Assert.InRange(forwarder.DroppedFull, 1000 - 257, 1000 - 256);
         await forwarder.DisposeAsync().AsTask().WaitAsync(Patience, TestContext.Current.CancellationToken);
 
-        await using var large = new ClientMetricsForwarder(To($"http://127.0.0.1:{((IPEndPoint)mute.LocalEndpoint).Port}/v1/metrics"), TimeProvider.System, new LogLines());
+        await using var large = new ClientMetricsForwarder(To($"http://127.0.0.1:{((IPEndPoint)mute.LocalEndpoint).Port}/v1/metrics"), SoundJobs.On(TimeProvider.System), new LogLines());
         for (var i = 0; i < 20; i++)
         {
             large.Forward(new byte[4 << 20]);

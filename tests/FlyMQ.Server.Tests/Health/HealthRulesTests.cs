@@ -20,6 +20,9 @@ public sealed class HealthRulesTests
         new("draining", Well with { Phase = HealthPhase.Draining }, null, "draining", "unhealthy"),
         new("failed", Well with { Phase = HealthPhase.Failed, FailureReason = "the log failed" }, "failed", "failed", "unhealthy"),
 
+        new("a job has failed", Well with { Serving = Serving with { FailedJobs = ["canary"] } }, null, null, "degraded"),
+        new("a job has failed before the drain", Well with { Phase = HealthPhase.Draining, Serving = Serving with { FailedJobs = ["canary"] } }, null, "draining", "unhealthy"),
+
         new("the disk is full", Well with { Serving = Serving with { StorageFull = true } }, null, null, "unhealthy"),
         new("the disk is full and hangs", Well with { Serving = Serving with { StorageFull = true }, Probe = new(2, 3000, null, Full: false) }, null, "storage_silent", "unhealthy"),
         new("the disk is full and there is no leader", Well with { Serving = Serving with { StorageFull = true, LeaderId = null } }, null, "no_leader", "unhealthy"),

@@ -19,7 +19,7 @@ internal sealed class HealthSection(BrokerWatch watch, bool isCluster = false) :
     /// <summary>Every reason that a check may have.</summary>
     internal static readonly (string Check, Func<HealthChecks, HealthCheck> Of, string[] Reasons)[] Checks =
     [
-        ("process", static c => c.Process, ["starting", "draining", "failed", "monitor_stuck"]),
+        ("process", static c => c.Process, ["starting", "draining", "failed", "monitor_stuck", "job_failed"]),
         ("recovery", static c => c.Recovery, ["recovering"]),
         ("storage", static c => c.Storage, ["storage_full", "storage_failed", "storage_silent", "storage_slow"]),
         ("cluster", static c => c.Cluster, ["starting", "no_leader", "fenced", .. OfClusters]),

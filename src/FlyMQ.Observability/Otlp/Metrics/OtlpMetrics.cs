@@ -1,3 +1,4 @@
+using FlyMQ.Files.Jobs;
 using FlyMQ.Observability.Metrics;
 using FlyMQ.Server.Options;
 using Microsoft.Extensions.Logging;
@@ -20,30 +21,30 @@ internal sealed class OtlpMetrics : IAsyncDisposable
     private readonly DateTimeOffset _startedAt;
     private readonly MetricExportEvents _events;
     private readonly OtlpSender _endpoint;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Job _job;
     private Func<IMetricSink, CancellationToken, Task>? _walk;
-    private Task _exporting = Task.CompletedTask;
     private readonly EndpointState _state;
 
     /// <param name="options">The endpoint and the interval.</param>
     /// <param name="resource">The attributes that name this broker.</param>
     /// <param name="counts">Counts accepted and refused metrics.</param>
-    /// <param name="time">Gives the interval and the values' moments; now is when the sums began.</param>
+    /// <param name="jobs">Its clock gives the interval and the values' moments; now is when the sums began.</param>
     /// <param name="loggers">For what there is to tell.</param>
     /// <exception cref="InvalidDataException">A file that the options name cannot be used.</exception>
     public OtlpMetrics(
-        OtlpMetricsOptions options, IReadOnlyDictionary<string, string> resource, MetricExportCounts counts, TimeProvider time, ILoggerFactory loggers)
+        OtlpMetricsOptions options, IReadOnlyDictionary<string, string> resource, MetricExportCounts counts, JobBoard jobs, ILoggerFactory loggers)
     {
         _options = options;
         _resource = resource;
         _counts = counts;
-        _time = time;
-        _startedAt = time.GetUtcNow();
+        _job = jobs.New("export of metrics");
+        _time = jobs.Time;
+        _startedAt = _time.GetUtcNow();
         var logger = loggers.CreateLogger("FlyMQ.Metrics");
         _events = new MetricExportEvents(logger);
         _state = new EndpointState(
             reason => _events.Failing(options.Connection.Target, reason, options.IntervalMs), failed => _events.Working(options.Connection.Target, failed));
-        _endpoint = new OtlpSender(options.Connection, OtlpSignal.Metrics, time, logger);
+        _endpoint = new OtlpSender(options.Connection, OtlpSignal.Metrics, _time, logger);
     }
 
     /// <param name="walk">Shows every metric to a sink.</param>
@@ -51,13 +52,13 @@ internal sealed class OtlpMetrics : IAsyncDisposable
     {
         _walk = walk;
         _events.Exporting(_options.Connection.Target, _options.Connection.ProtocolName, _options.IntervalMs);
-        _exporting = RepeatAsync();
+        var limit = TimeSpan.FromMilliseconds(Math.Max(_options.IntervalMs, _options.Connection.TimeoutMs));
+        _job.Repeat(TimeSpan.FromMilliseconds(_options.IntervalMs), stopping => ExportWithinAsync(limit, stopping));
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _exporting.ConfigureAwait(false);
+        await _job.DisposeAsync().ConfigureAwait(false);
         if (_walk is not null)
         {
             _endpoint.StopRetrying();
@@ -70,32 +71,15 @@ internal sealed class OtlpMetrics : IAsyncDisposable
         }
 
         _endpoint.Dispose();
-        _stopping.Dispose();
-    }
-
-    private async Task RepeatAsync()
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(_options.IntervalMs), _time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
-            {
-                await ExportWithinAsync(TimeSpan.FromMilliseconds(Math.Max(_options.IntervalMs, _options.Connection.TimeoutMs))).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The broker ends.
-        }
     }
 
     // A shard of groups that hangs would keep all that comes after it from being sent.
-    private async Task ExportWithinAsync(TimeSpan limit)
+    private async Task ExportWithinAsync(TimeSpan limit, CancellationToken stopping)
     {
         using var late = new CancellationTokenSource(limit, _time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stopping.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stopping);
         await ExportAsync(ending.Token).ConfigureAwait(false);
-        if (late.IsCancellationRequested && !_stopping.IsCancellationRequested)
+        if (late.IsCancellationRequested && !stopping.IsCancellationRequested)
         {
             Failed(_endpoint.Problem ?? $"they could not be read and sent within {limit.TotalMilliseconds} ms.");
         }

@@ -16,7 +16,7 @@ public sealed class OtlpMetricsTests
         var log = new LogLines();
         var options = new OtlpMetricsOptions { IntervalMs = 100 };
         options = options with { Connection = options.Connection with { TimeoutMs = 150 } };
-        await using (var metrics = new OtlpMetrics(options, new Dictionary<string, string>(), counts, TimeProvider.System, log))
+        await using (var metrics = new OtlpMetrics(options, new Dictionary<string, string>(), counts, SoundJobs.On(TimeProvider.System), log))
         {
             metrics.Start((_, cancellation) => Task.Delay(Timeout.Infinite, cancellation));
             Assert.True(SpinWait.SpinUntil(() => counts.Failed >= 3, Patience));

@@ -1,13 +1,13 @@
-namespace FlyMQ.Broker.Positions;
+namespace FlyMQ.Files.Jobs;
 
 /// <summary>
-/// Runs a job again and again, one round at a time. Callers can ask for a round sooner, and share it.
+/// A loop that does one round at a time. Callers can ask for a round sooner, and share it.
 /// </summary>
-internal sealed class Rounds(TimeProvider time)
+public sealed class Rounds(TimeProvider time)
 {
     private readonly Lock _gate = new();
-    private TaskCompletionSource _asked = NewSignal();
-    private TaskCompletionSource _next = NewSignal();
+    private readonly Signal _asked = new(time);
+    private TaskCompletionSource _next = NewRound();
 
     /// <summary>
     /// Completes when a round has ended that began after this call, or when there are no more rounds.
@@ -16,7 +16,7 @@ internal sealed class Rounds(TimeProvider time)
     {
         lock (_gate)
         {
-            _asked.TrySetResult();
+            _asked.Set();
             return _next.Task;
         }
     }
@@ -28,14 +28,11 @@ internal sealed class Rounds(TimeProvider time)
         {
             while (true)
             {
-                await _asked
-                    .Task.WaitAsync(interval, time, ending)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                ending.ThrowIfCancellationRequested();
+                await _asked.WaitAsync(interval, ending).ConfigureAwait(false);
                 TaskCompletionSource done;
                 lock (_gate)
                 {
-                    (done, _next, _asked) = (_next, NewSignal(), NewSignal());
+                    (done, _next) = (_next, NewRound());
                 }
 
                 try
@@ -54,5 +51,5 @@ internal sealed class Rounds(TimeProvider time)
         }
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource NewRound() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -1,9 +1,11 @@
+using FlyMQ.Files.Jobs;
+
 namespace FlyMQ.Tiering;
 
 /// <summary>The pause after failures. It doubles, and its second half is random, so that retries spread out.</summary>
-internal sealed class Backoff(TierParts parts)
+internal sealed class RetryPause(TierParts parts)
 {
-    private const int MaxDoublings = 5;
+    private const long LongestFactor = 32;
 
     private int _failures;
     private long _untilMs = long.MinValue;
@@ -12,7 +14,8 @@ internal sealed class Backoff(TierParts parts)
 
     public void NoteFailure()
     {
-        var halfMs = ((long)parts.Options.RetryMs << Math.Min(_failures++, MaxDoublings)) / 2;
+        var firstMs = parts.Options.RetryMs;
+        var halfMs = new Backoff(firstMs, LongestMs: LongestFactor * firstMs).PauseMs(_failures++) / 2;
         Volatile.Write(ref _untilMs, parts.MonotonicMs() + halfMs + ((uint)parts.NewId().GetHashCode() % (halfMs + 1)));
     }
 
