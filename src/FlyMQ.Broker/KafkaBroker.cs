@@ -346,7 +346,7 @@ public sealed class KafkaBroker : IAsyncDisposable
             DirectoryId = _parts.DirectoryId,
             MinInSyncReplicas = _parts.Configs.TopicConfig(ClusterImage.Empty, topic: null).MinInsyncReplicas,
             MayHaveLostRecords = _parts.MayHaveLostRecords
-                || (_parts.HasCrashed && _cluster is not null && MetadataVersions.Of(_parts.Metadata.Image) >= MetadataVersions.ComparedLogs),
+                || (_parts.HasCrashed && _cluster is not null),
         };
         await (_cluster?.RegisterAsync(registration, cancellation) ?? _registration.StartAsync(registration, cancellation)).ConfigureAwait(false);
         if (isNew && _cluster is null)

@@ -8,7 +8,7 @@ namespace FlyMQ.Metadata;
 /// </summary>
 public static class ClusterFeatures
 {
-    /// <summary>Level 1 has consumer groups (KIP-848). It is not stored, because it follows from <c>metadata.version</c>.</summary>
+    /// <summary>Level 1 has consumer groups (KIP-848). It is not stored, because every cluster has it.</summary>
     internal const string Groups = "group.version";
 
     /// <summary>Level 2 has share groups with dead letters (KIP-932, KIP-1191). It is not stored either.</summary>
@@ -25,8 +25,7 @@ public static class ClusterFeatures
     internal static ImmutableSortedDictionary<string, short> Highest => Levels.Add(Groups, 1).Add(Shares, 2);
 
     /// <summary>The levels that a cluster has.</summary>
-    internal static ImmutableSortedDictionary<string, short> Of(ClusterImage image) =>
-        MetadataVersions.Of(image) >= MetadataVersions.ConsumerGroups ? image.Features.SetItem(Groups, 1).SetItem(Shares, 2) : image.Features;
+    internal static ImmutableSortedDictionary<string, short> Of(ClusterImage image) => image.Features.SetItem(Groups, 1).SetItem(Shares, 2);
 
     internal static short LowestOf(string feature) => feature switch { MetadataVersions.Feature => MetadataVersions.Oldest, Groups or Shares => 0, _ => Levels[feature] };
 }

@@ -54,9 +54,7 @@ internal readonly record struct FolderGeneration(Guid DirectoryId, int Count)
     /// <param name="isKnownOld">The quorum has found that out by other means.</param>
     /// <returns>Null if the folder is not old.</returns>
     public ReplicaTrouble? TroubleIn(ClusterImage image, int nodeId, bool isKnownOld = false) =>
-        !isKnownOld && !IsOlderThan(Of(image.BrokerOrNull(nodeId))) ? null
-        : MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs ? ReplicaTrouble.Old
-        : ReplicaTrouble.Lost;
+        isKnownOld || IsOlderThan(Of(image.BrokerOrNull(nodeId))) ? ReplicaTrouble.Old : null;
 
     /// <summary>The generation that follows.</summary>
     public FolderGeneration Next(FolderGeneration registered) =>

@@ -14,20 +14,11 @@ public static class MetadataVersions
     /// <summary>Nodes without a vote, addresses that change, and replicas that move.</summary>
     public const short ChangingNodes = 34;
 
-    /// <summary>Elections that compare logs, folders that are recognised as old, brokers that step aside, multiplexed calls, and schemas.</summary>
+    /// <summary>
+    /// Release 0.2.0: elections that compare logs, folders that are recognised as old, brokers that step aside, multiplexed
+    /// calls, consumer groups (KIP-848), share groups (KIP-932), schemas, tiered storage and mirrors.
+    /// </summary>
     internal const short ComparedLogs = 35;
-
-    /// <summary>The records of consumer groups (KIP-848) in <c>__consumer_offsets</c>.</summary>
-    internal const short ConsumerGroups = ComparedLogs;
-
-    /// <summary>The records of share groups (KIP-932), and the calls between their leaders and coordinators.</summary>
-    internal const short ShareGroups = ComparedLogs;
-
-    /// <summary>The pointers and commands of tiered storage.</summary>
-    internal const short Tiering = ComparedLogs;
-
-    /// <summary>The commands of mirrors.</summary>
-    internal const short Mirrors = ComparedLogs;
 
     /// <summary>The cold pages of share groups, which hold their dead and delayed jobs, and the keys that came with them.</summary>
     internal const short DeadJobs = 36;
@@ -47,7 +38,15 @@ public static class MetadataVersions
     /// <summary>The users that follow a mirror's source, and what a mirror remembers of its rules and quotas.</summary>
     internal const short MirroredAccess = DeadJobs;
 
+    /// <summary>The lowest level whose stored data a node reads.</summary>
     public const short Oldest = FixedNodes;
+
+    /// <summary>
+    /// A starting node raises a lower level to this one, and refuses nodes that do not read it. So only the commands
+    /// that replay an old log meet a lower one.
+    /// </summary>
+    public const short LowestServed = ComparedLogs;
+
     public const short Latest = DeadJobs;
 
     /// <summary>The finalised level.</summary>

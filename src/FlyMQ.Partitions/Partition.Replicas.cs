@@ -48,9 +48,6 @@ public sealed partial class Partition
     /// <summary>Whether a follower may cut records that it knows to be committed.</summary>
     internal bool MayCutCommitted => _rules.AcceptsLoss || !(Log.LatestEpoch >= _assignment?.UncleanEpoch);
 
-    /// <inheritdoc cref="ReplicaAssignment.KeepsTransactions"/>
-    internal bool KeepsTransactions => _assignment is { KeepsTransactions: true };
-
     /// <summary>Null until <see cref="Assign"/> has told of other replicas.</summary>
     internal ReplicaAssignment? Assignment => _assignment;
 
@@ -234,8 +231,6 @@ public sealed partial class Partition
                 return null;
             }
 
-            // First, because it ends at any moment, and the others' progress then counts in a stricter way.
-            var keepsTransactions = KeepsTransactions;
             // The bucket may have the value that a local tombstone deletes. So it is like a replica that has cleaned nothing, or as far as a backup has.
             var remote = _remote;
             var bounds = remote?.Bounds;
@@ -252,7 +247,6 @@ public sealed partial class Partition
                 UndecidedFromProducer =
                     _assignment?.Isr.Contains(_assignment.Self) == false ? Mirroring.MirroredProducers.First : null,
                 Withdrawn = _view.Aborted.Withdrawn is { IsEmpty: false } withdrawn ? withdrawn : null,
-                KeepsTransactions = keepsTransactions,
                 IsCleanedInBucket = remote?.Cleaning is not null && bounds is { IsBackup: false },
             };
         }

@@ -116,11 +116,6 @@ public class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("long", "cluster")]
-    public void A_marker_that_goes_while_a_replica_hands_out_its_transaction_is_found() =>
-        AssertFound(PlantedFault.CleanMeansNoRecords, checksElectable: true, "Stuck: ", seeds: 5000);
-
-    [Fact]
-    [Trait("long", "cluster")]
     public void A_snapshot_that_has_cleaned_less_than_its_node_has_told_is_found() =>
         AssertFound(PlantedFault.GenerationStandsStill, checksElectable: true, "Lost: ", seeds: 5000);
 
@@ -188,10 +183,7 @@ public class SimulationTests(ITestOutputHelper output)
                     [],
                     fault,
                     checksElectable,
-                    compacts: fault
-                        is PlantedFault.CleanMeansNoRecords
-                            or PlantedFault.GenerationStandsStill
-                            or PlantedFault.CleansTieredLog,
+                    compacts: fault is PlantedFault.GenerationStandsStill or PlantedFault.CleansTieredLog,
                     mirrors: fault is PlantedFault.CopiesWithoutProof or PlantedFault.PromotesWithoutMarkers,
                     tiers: fault >= PlantedFault.FreesBeforeCatalog
                 ).Go();

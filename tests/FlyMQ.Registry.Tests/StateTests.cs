@@ -136,40 +136,6 @@ public sealed class StateTests
     }
 
     [Fact]
-    public async Task A_cluster_that_is_not_finalised_gets_no_command_that_an_earlier_release_could_not_read()
-    {
-        var quorum = new InMemoryMetadataQuorum();
-        await quorum.ProposeAsync(new FinalizeMetadataVersion(NextId(), MetadataVersions.ChangingNodes));
-        var store = new RegistryStore(
-            new RegistryParts
-            {
-                Metadata = quorum,
-                Audit = NoAuditTrail.Instance,
-                Guard = MemoryGuard.None,
-                Time = TimeProvider.System,
-                MaxBytes = SchemaImage.PlentyBytes,
-                MaxConnections = 1,
-                AdmitsAnonymous = true,
-                IsLoopback = true,
-                Host = "localhost",
-            }
-        );
-        var change = new RegistryChange<long>(
-            (Register("a", 1, SchemaOf(1)), new(AuditType.SchemaRegister, AuditOrigin.Broker, "", "")),
-            result => result.Value
-        );
-
-        var refusal = await Assert.ThrowsAsync<RegistryError>(() =>
-            store.ChangeAsync("a", _ => Task.FromResult(change), CancellationToken.None)
-        );
-
-        Assert.Contains("flymq-cli cluster finalize", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(1, quorum.CommitIndex);
-        await quorum.ProposeAsync(new FinalizeMetadataVersion(NextId(), MetadataVersions.Latest));
-        Assert.Equal(1, await store.ChangeAsync("a", _ => Task.FromResult(change), CancellationToken.None));
-    }
-
-    [Fact]
     [Trait("scaled", "schemas")]
     public void Late_commands_and_snapshots_give_no_id_twice_and_leave_no_reference_without_its_target()
     {

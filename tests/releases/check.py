@@ -2,10 +2,11 @@
 """Holds a build to what make.py wrote. ReleaseTests runs it.
 
 usage: check.py FLYMQ FLYMQ_CLI surface
-       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz [grow | restore]
+       check.py FLYMQ FLYMQ_CLI COMMIT/clean.tar.xz [grow | late | restore]
 """
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -22,7 +23,7 @@ import features
 import surface
 import transactions
 from broker import Broker, run
-from cluster import Cluster
+from cluster import Cluster, LateCluster
 from wire import DEADLINE_SECONDS, batch_of
 
 HERE = Path(__file__).resolve().parent
@@ -71,11 +72,12 @@ def change(broker: Broker | Cluster, producer: int, was_killed: bool) -> None:
         content.alter_user(client, "admin", remove=(1, 2))
 
 
-def change_cluster(cluster: Cluster, cli: Path, *words: str) -> None:
+def change_cluster(cluster: Cluster, cli: Path, *words: str) -> str:
     node = cluster.nodes[0]
     login = ["--url", f"http://{node.host}:{node.ports['admin']}", "--password", content.admin_password(cluster)]
     ran = run(cli, *login, "cluster", *words, "--yes")
     assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran.stdout
 
 
 def unpack(archive: Path, scratch: Path) -> tuple[dict[str, Any], Path]:
@@ -109,11 +111,13 @@ def check_growth(program: Path, cli: Path, archive: Path, scratch: Path, with_bu
         same(sorted({*expected["content"], *ADMIN}), describe(cluster, expected), "After growing")
 
 
-def check_folder(program: Path, cli: Path, archive: Path, scratch: Path, with_bucket: dict[str, str]) -> None:
+def check_folder(
+    program: Path, cli: Path, archive: Path, scratch: Path, with_bucket: dict[str, str], is_late: bool = False
+) -> None:
     expected, folder = unpack(archive, scratch)
     settings = with_bucket if expected.get("features") else {}
     was_killed, start = "killed" in archive.name, Cluster if archive.name.startswith("cluster") else Broker
-    with start(program, folder, settings, PASSWORD) as broker:
+    with (LateCluster if is_late else start)(program, folder, settings, PASSWORD) as broker:
         # A folder without admin gets one with the given password. Another keeps its own. `describe` logs in with it.
         same(sorted({*expected["content"], *ADMIN}), describe(broker, expected), "After the upgrade")
         check_audit_trail(broker, expected["audit"])
@@ -121,7 +125,11 @@ def check_folder(program: Path, cli: Path, archive: Path, scratch: Path, with_bu
         if expected.get("compacts"):
             compaction.clean_again(broker)
         if isinstance(broker, Cluster):
-            change_cluster(broker, cli, "finalize")
+            # A cluster of 0.1.0 has raised its level by itself, but only as far as 0.2.0 reads.
+            for node in broker.nodes:
+                assert "version=4\n" in (node.folder / "meta.properties").read_text()
+            finalized = change_cluster(broker, cli, "finalize")
+            assert "raised from 35 to" in finalized, finalized
         if expected.get("features"):
             # The source is one more broker, which the short suite has no time for.
             features.go_on(broker, program, scratch, resumes_mirror=archive.name != "killed.tar.xz")
@@ -156,16 +164,17 @@ def check_restore(program: Path, _cli: Path, archive: Path, scratch: Path, with_
 
 
 def main() -> None:
-    if len(sys.argv) < 4 or sys.argv[4:] not in ([], ["grow"], ["restore"]):
+    late = functools.partial(check_folder, is_late=True)
+    checks = {"": check_folder, "grow": check_growth, "late": late, "restore": check_restore}
+    if len(sys.argv) < 4 or (how := " ".join(sys.argv[4:])) not in checks:
         sys.exit(__doc__)
     program, cli = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
     with tempfile.TemporaryDirectory(prefix="flymq-release-") as scratch:
         if sys.argv[3] == "surface":
             check_surface(program, cli, Path(scratch))
         else:
-            check = {"": check_folder, "grow": check_growth, "restore": check_restore}["".join(sys.argv[4:])]
             with bucket.served(Path(scratch) / "bucket") as with_bucket:
-                check(program, cli, HERE / sys.argv[3], Path(scratch), with_bucket)
+                checks[how](program, cli, HERE / sys.argv[3], Path(scratch), with_bucket)
     print(f"{sys.argv[3]} holds")
 
 

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import signal
 import socket
 from pathlib import Path
 from typing import Any
@@ -101,6 +102,22 @@ class Cluster:
 
     def client(self, listener: str = "clients") -> Client:
         return ClusterClient(self.nodes, listener)
+
+
+class LateCluster(Cluster):
+    """Node 3 begins to work only when the other two serve."""
+
+    def __enter__(self) -> "Cluster":
+        *early, late = self.nodes
+        late.process.send_signal(signal.SIGSTOP)
+        try:
+            for node in early:
+                node.__enter__()
+        except BaseException:
+            self.close()
+            raise
+        late.process.send_signal(signal.SIGCONT)
+        return super().__enter__()
 
 
 def lagging_partitions(node: Broker) -> list[str]:

@@ -15,9 +15,6 @@ namespace FlyMQ.Admin.Nodes;
 /// </summary>
 internal sealed class AdminCluster : IAsyncDisposable
 {
-    /// <summary>More handshakes at once could displace those of the cluster's own connections.</summary>
-    private const int ConnectionsToNode = 8;
-
     /// <summary>How long a list waits for a node. One that is fenced may hang, and leads nothing.</summary>
     private static readonly TimeSpan ActiveWait = TimeSpan.FromSeconds(5),
         FencedWait = TimeSpan.FromSeconds(1);
@@ -27,7 +24,7 @@ internal sealed class AdminCluster : IAsyncDisposable
     private readonly History _history;
     private readonly NodeReporter _reporter;
     private readonly AdminEvents _events;
-    private readonly ConcurrentDictionary<int, NodeConnectionPool> _peers = [];
+    private readonly ConcurrentDictionary<int, IMultiplexedConnection> _peers = [];
     private readonly IAsyncDisposable? _sweeper;
 
     /// <param name="trail">Null without an audit trail.</param>
@@ -167,7 +164,7 @@ internal sealed class AdminCluster : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var pool = _peers.GetOrAdd(node, id => new NodeConnectionPool(Backend.Parts.Nodes!, id, ConnectionsToNode));
+        var peer = _peers.GetOrAdd(node, Backend.Parts.Nodes!.Multiplex);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // A node that hangs keeps its connections open, and others lead its partitions once it is fenced.
         await using var watch = TimeProvider.System.CreateTimer(
@@ -179,7 +176,9 @@ internal sealed class AdminCluster : IAsyncDisposable
         try
         {
             // The answer may arrive on a thread that polls sockets.
-            return await pool.AskAsync(api, request, bound.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var answer = await peer.AskAsync(api, request, bound.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return answer.ToArray();
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {

@@ -21,7 +21,6 @@ internal enum ReportKind
     SlowRequests = 7,
     Trail = 8,
 
-    // These need metadata.version 35.
     GroupActivity = 20,
     GroupReading = 21,
     TopicTraffic = 22,

@@ -83,7 +83,6 @@ internal sealed class RegistryStore(RegistryParts parts)
                 return change.Answer(CommandResult.Ok);
             }
 
-            RequireUpgraded();
             if (FollowedSubjects.RefusalOf(parts.Metadata.Image, command) is { } refusal)
             {
                 throw new RegistryError(RegistryError.NotPermitted, refusal);
@@ -112,22 +111,6 @@ internal sealed class RegistryStore(RegistryParts parts)
             },
             result.Message ?? result.Error.ToString()
         );
-
-    // A node of an earlier release would stop at the first of these commands.
-    private void RequireUpgraded()
-    {
-        if (
-            MetadataVersions.Lacking(
-                parts.Metadata.Image,
-                MetadataVersions.ComparedLogs,
-                "A change of the schema registry"
-            ) is
-            { } lacking
-        )
-        {
-            throw new RegistryError(RegistryError.NotPermitted, lacking);
-        }
-    }
 }
 
 /// <summary>A change that is judged.</summary>

@@ -36,12 +36,6 @@ internal static class CordonRoutes
     {
         await call.CurrentImageAsync();
         var node = NodeRoutes.IdOf(call.Name("node"), call.Cluster.Nodes);
-        if (isCordoned)
-        {
-            // A node of the release before would go on placing replicas there.
-            call.RequireLatestNodes("A cordon");
-        }
-
         if (Cordons.Has(call.Image, node) == isCordoned)
         {
             return call.Unchanged($"Node {node} is {(isCordoned ? "cordoned already" : "not cordoned")}");

@@ -17,7 +17,6 @@ internal static class DiagnosisRoute
     internal static async Task<GroupDiagnosis> GetAsync(AdminCall call)
     {
         var id = call.Name("group");
-        call.RequireLatestNodes("The diagnosis of a group");
         GroupFacts facts;
         var shard = call.Cluster.Backend.ShardOf(id);
         if (

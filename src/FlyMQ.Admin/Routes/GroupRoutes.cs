@@ -52,15 +52,11 @@ internal static class GroupRoutes
     public static Task<(int Coordinator, DescribedGroup? Group)> DescribeAsync(AdminCall call, string id) =>
         call.Kafka.AskCoordinatorAsync(KafkaRequests.GroupKey, id, async node =>
         {
-            var group = await ClassicAsync(call, id, node);
-            if (group is null && MetadataVersions.Of(call.Image) >= MetadataVersions.ConsumerGroups)
-            {
-                // The group may convert back between the two questions.
-                group = await ConsumerAsync(call, id, node)
-                    ?? await ShareAsync(call, id, node)
-                    ?? await ClassicAsync(call, id, node);
-            }
-
+            // The group may convert back between the questions.
+            var group = await ClassicAsync(call, id, node)
+                ?? await ConsumerAsync(call, id, node)
+                ?? await ShareAsync(call, id, node)
+                ?? await ClassicAsync(call, id, node);
             return (node, group);
         });
 

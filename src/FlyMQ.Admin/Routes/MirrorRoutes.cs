@@ -57,7 +57,6 @@ internal static class MirrorRoutes
     {
         var name = RequireName(body.Name);
         var image = await call.CurrentImageAsync();
-        call.RequireLatestNodes("A mirror");
         if (image.Mirrors.ContainsKey(name))
         {
             throw ApiException.Of(ErrorCode.PolicyViolation, "", $"The mirror {name} exists already.");

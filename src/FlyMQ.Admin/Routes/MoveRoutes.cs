@@ -143,18 +143,7 @@ internal static class MoveRoutes
 
     private static async Task<ClusterLayout> LayoutAsync(AdminCall call)
     {
-        if (
-            MetadataVersions.Lacking(
-                await call.CurrentImageAsync(),
-                MetadataVersions.ChangingNodes,
-                "Moving replicas"
-            ) is
-            { } lacking
-        )
-        {
-            throw MoveRefusals.Because(lacking);
-        }
-
+        await call.CurrentImageAsync();
         // A plan takes a node that does not answer for one that is down, so it waits for a busy one.
         var survey = await ClusterSurvey.TakeAsync(call, TimeSpan.FromMilliseconds(KafkaRequests.TimeoutMs));
         return survey.ToLayout(topic => call.Parts.Configs.TopicConfig(survey.Image, topic).MinInsyncReplicas);

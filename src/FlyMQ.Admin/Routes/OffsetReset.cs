@@ -136,8 +136,7 @@ internal static class OffsetReset
 
     /// <summary>Offsets that a consumer group is given would keep the workers of such a group from ever joining.</summary>
     private static bool HasShareKeys(AdminCall call, string id) =>
-        MetadataVersions.Of(call.Image) >= MetadataVersions.ShareGroups
-        && call.Image.ConfigsOf(new ConfigResource(ConfigResourceType.Group, id)).Keys.Any(ShareConfigs.Has);
+        call.Image.ConfigsOf(new ConfigResource(ConfigResourceType.Group, id)).Keys.Any(ShareConfigs.Has);
 
     private static void Check(ResetOffsets body)
     {

@@ -51,8 +51,7 @@ internal sealed record PassedRecords(RecordCount Again, RecordCount Skipped, str
     )
     {
         List<string> topics = [.. moves.Where(move => move.OldOffset is null).Select(move => move.Topic).Distinct()];
-        var canAsk = call.Cluster.Nodes.Count == 1 || MetadataVersions.Of(call.Image) >= MetadataVersions.ComparedLogs;
-        topics = canAsk && topics.Count > 0 ? [.. topics.Intersect(await GroupRoutes.TopicsAsync(call, id))] : [];
+        topics = topics.Count > 0 ? [.. topics.Intersect(await GroupRoutes.TopicsAsync(call, id))] : [];
         var reports =
             topics.Count > 0 ? (await call.ReportsAsync(new(ReportKind.GroupReading, topics, id))).Answers : [];
         return reports

@@ -140,7 +140,6 @@ internal static class TopicRoutes
     internal static async Task<Overview> GetHistoryAsync(AdminCall call)
     {
         var topic = await call.TopicAsync();
-        call.RequireLatestNodes("The history of a topic");
         var (reports, missing) = await call.ReportsAsync(new ReportRequest(ReportKind.TopicTraffic, [topic.Name]));
         var history = MergedHistory.Traffic(reports, call.Cluster.History.CoverageOf([]));
         return new Overview(History.StepSeconds, history, missing);

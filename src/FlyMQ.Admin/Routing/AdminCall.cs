@@ -225,19 +225,6 @@ internal sealed class AdminCall(
             ? Image
             : throw ApiException.Of(ErrorCode.RequestTimedOut, "", "The metadata quorum does not answer.");
 
-    /// <summary>Refuses a request that a node of the release before could not serve.</summary>
-    /// <param name="what">The subject of the refusal's sentence.</param>
-    public void RequireLatestNodes(string what)
-    {
-        if (
-            cluster.Nodes.Count > 1
-            && MetadataVersions.Lacking(Image, MetadataVersions.ComparedLogs, what) is { } lacking
-        )
-        {
-            throw new ApiException(new HttpProblem(StatusCodes.Status409Conflict, lacking));
-        }
-    }
-
     public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(
         ReportRequest request,
         TimeSpan? wait = null

@@ -97,11 +97,7 @@ internal sealed class BrokerLifecycle : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The cluster does not take this broker.</exception>
     public async Task RegisterAsync(RegisterBroker command, CancellationToken cancellation)
     {
-        if (MetadataVersions.Of(_metadata.Image) >= MetadataVersions.ChangingNodes)
-        {
-            command = command with { Address = _nodes.AddressOf(_nodeId) };
-        }
-
+        command = command with { Address = _nodes.AddressOf(_nodeId) };
         _membership.Expect(command);
         if (_isVoter)
         {

@@ -14,13 +14,12 @@ internal sealed class RackReplicas(int nodeId, IMetadataQuorum metadata)
     /// <returns>Null if the consumer fetches from leaders only.</returns>
     public ClientRack? RackOf(string rackId)
     {
-        var image = metadata.Image;
-        // Older nodes serve nobody as followers.
-        if (rackId.Length == 0 || MetadataVersions.Of(image) < MetadataVersions.ChangingNodes)
+        if (rackId.Length == 0)
         {
             return null;
         }
 
+        var image = metadata.Image;
         foreach (var (_, broker) in image.Brokers)
         {
             if (broker.Rack == rackId)

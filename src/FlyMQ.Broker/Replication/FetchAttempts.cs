@@ -1,4 +1,3 @@
-using FlyMQ.Metadata;
 using FlyMQ.Metadata.Control;
 using FlyMQ.Partitions.Follower;
 
@@ -11,7 +10,6 @@ internal sealed class FetchAttempts(ControllerOptions options)
     private const int QuickAnswerMs = 150;
 
     private readonly AnswerSize _size = new();
-    private bool _isBusy;
     private long? _failsSinceMs;
 
     /// <summary>A cut network closes no connection. An answer may take any time, as long as its bytes keep coming.</summary>
@@ -28,15 +26,15 @@ internal sealed class FetchAttempts(ControllerOptions options)
     /// </summary>
     public bool IsUnreachable { get; private set; }
 
-    public int Halvings(ClusterImage image) => IsUnderstoodIn(image) ? _size.Halvings : 0;
+    public int Halvings => _size.Halvings;
 
     /// <summary>True if the next answer should travel while the last is flushed.</summary>
-    public bool FetchesEarly(ClusterImage image) => _isBusy && IsUnderstoodIn(image);
+    public bool FetchesEarly { get; private set; }
 
     public void OnAnswer(int bytes, long askedAtMs, long nowMs)
     {
         (_failsSinceMs, IsUnreachable) = (null, false);
-        _isBusy = bytes >= LargeAnswerBytes && nowMs - askedAtMs <= QuickAnswerMs;
+        FetchesEarly = bytes >= LargeAnswerBytes && nowMs - askedAtMs <= QuickAnswerMs;
         _size.OnAnswer(bytes, nowMs - askedAtMs);
     }
 
@@ -46,8 +44,4 @@ internal sealed class FetchAttempts(ControllerOptions options)
         // A timer may end a little early.
         IsUnreachable = nowMs - _failsSinceMs >= SilenceMs * 9L / 10;
     }
-
-    // An earlier release would misread these fields.
-    private static bool IsUnderstoodIn(ClusterImage image) =>
-        MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs;
 }

@@ -20,15 +20,9 @@ internal sealed class GenerationUpkeep(
     private List<(Partition Partition, ConfirmedLog Log)> _pending = [];
 
     /// <summary>Writes a file.</summary>
-    /// <returns>Null while the cluster has nodes that would not understand the command.</returns>
     /// <exception cref="IOException"/>
-    public AdvanceGeneration? Begin(ClusterImage image, long brokerEpoch)
+    public AdvanceGeneration Begin(long brokerEpoch)
     {
-        if (MetadataVersions.Of(image) < MetadataVersions.ComparedLogs)
-        {
-            return null;
-        }
-
         // Before the file is written, so that every copy with the new generation has all this.
         _pending = [];
         foreach (var partition in partitions.Each())

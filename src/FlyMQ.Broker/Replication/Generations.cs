@@ -41,11 +41,7 @@ internal sealed class Generations(
     {
         try
         {
-            if (upkeep.Begin(metadata.Image, brokerEpoch) is not { } command)
-            {
-                return true;
-            }
-
+            var command = upkeep.Begin(brokerEpoch);
             _failure = null;
             if (await metadata.ProposeAsync(command, ending).ConfigureAwait(false) is { IsOk: false } refusal)
             {

@@ -108,7 +108,7 @@ internal sealed class ReplicaFetchers(
             await logs.WaitForRoomAsync(ending).ConfigureAwait(false);
             await threads.EnterAsync();
             request.ResetWrittenCount();
-            fetcher.Halvings = attempts.Halvings(metadata.Image);
+            fetcher.Halvings = attempts.Halvings;
             fetcher.WriteFetch(request, brokerEpoch);
             var (askedAtMs, silence) = (NowMs, TimeSpan.FromMilliseconds(attempts.SilenceMs));
             ReadOnlyMemory<byte> answer;
@@ -142,7 +142,7 @@ internal sealed class ReplicaFetchers(
             attempts.OnAnswer(answer.Length, askedAtMs, NowMs);
             await threads.EnterAsync();
             var mayGoOn = fetcher.Apply(answer);
-            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly(metadata.Image);
+            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly;
             await fetcher.WhenFlushedAsync(FlushWaitMs).ConfigureAwait(false);
             if (!mayGoOn)
             {

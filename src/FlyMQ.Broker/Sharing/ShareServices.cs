@@ -67,14 +67,9 @@ internal sealed class ShareServices : IDisposable
         string.IsNullOrEmpty(group) || group.Length > GroupIds.LongestNew
             ? (ErrorCode.InvalidRequest, $"A group id has 1 to {GroupIds.LongestNew} characters.")
         : !context.IsAllowed(AclOperation.Read, Resource.Group(group)) ? (ErrorCode.GroupAuthorizationFailed, null)
-        : Lacking(Parts.Metadata.Image) is { } lacking ? (ErrorCode.UnsupportedVersion, lacking)
         : !ShareHeartbeat.IsMemberId(member)
             ? (ErrorCode.InvalidRequest, $"A member id has 1 to {ShareHeartbeat.LongestMemberId} characters.")
         : (ErrorCode.None, null);
-
-    /// <summary>The reason why the cluster has no share groups yet; null if it has.</summary>
-    public static string? Lacking(ClusterImage image) =>
-        MetadataVersions.Lacking(image, MetadataVersions.ShareGroups, "A share group");
 
     /// <summary>The partition, if another node is known to lead it.</summary>
     public PartitionImage? OtherLeaderOf(TopicIdPartition id) =>

@@ -152,12 +152,9 @@ internal sealed record TopicRestore(string Name, string NewName, string? From, b
 
     private void RequireNewTopic(ClusterImage image)
     {
-        var problem = MetadataVersions.Lacking(image, MetadataVersions.Tiering, "A restore")
-            ?? (
-                Wish.AtMs is null
-                    ? null
-                    : MetadataVersions.Lacking(image, MetadataVersions.Backups, "A restore to a time")
-            )
+        var problem = (
+            Wish.AtMs is null ? null : MetadataVersions.Lacking(image, MetadataVersions.Backups, "A restore to a time")
+        )
             ?? TopicNames.Problem(NewName)
             ?? InternalTopics.ProblemOfName(NewName)
             ?? (NewName == TopicNames.ConsumerOffsets ? $"Topic '{NewName}' is one of the brokers' own." : null);

@@ -271,16 +271,6 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
             Update(topic, change.Topics[topic.Id]);
         }
 
-        if (MetadataVersions.Of(change.Before) != MetadataVersions.Of(_image))
-        {
-            // The level is part of each replica's assignment.
-            var replicated = _partitions.All.Where(p => p.IsReplicated).Select(p => p.Id.TopicId).Except(change.Topics.Keys).ToList();
-            foreach (var topic in replicated.Select(_image.TopicOrNull).OfType<TopicImage>())
-            {
-                Update(topic, _image.Version);
-            }
-        }
-
         if (change.ConfiguresBroker)
         {
             foreach (var ofTopic in _partitions.All.GroupBy(p => p.Id.TopicId))
@@ -575,7 +565,7 @@ internal sealed class LocalPartitions : ILocalPartitions, IAsyncDisposable
     private void Assign(Partition partition, PartitionImage state)
     {
         var before = partition.View;
-        if (!partition.Assign(ReplicaAssignments.Of(_nodeId, _image, state, BalancesLeaders)))
+        if (!partition.Assign(ReplicaAssignments.Of(_nodeId, state, BalancesLeaders)))
         {
             if (partition.CannotLead)
             {

@@ -18,7 +18,7 @@ internal static class ReplicaAssignments
             : null;
 
     /// <param name="balancesLeaders">The controller gives preferred replicas their leaderships back.</param>
-    public static ReplicaAssignment Of(int nodeId, ClusterImage image, PartitionImage state, bool balancesLeaders) =>
+    public static ReplicaAssignment Of(int nodeId, PartitionImage state, bool balancesLeaders) =>
         new(nodeId, state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.Isr, state.Eligible)
         {
             Adding = state.Adding,
@@ -26,12 +26,6 @@ internal static class ReplicaAssignments
             IsMovingAway = state.Removing.Contains(nodeId),
             IsIncomplete = state.Incomplete.Contains(nodeId),
             PrefersFirst = balancesLeaders,
-            KeepsTransactions = MetadataVersions.Of(image) < MetadataVersions.ComparedLogs,
-            HasGenerations = MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs,
-            // Below that level no election is marked as unclean.
-            UncleanEpoch =
-                MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs
-                    ? state.UncleanEpoch
-                    : new LeaderEpoch(int.MaxValue),
+            UncleanEpoch = state.UncleanEpoch,
         };
 }

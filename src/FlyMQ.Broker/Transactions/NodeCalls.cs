@@ -9,10 +9,7 @@ namespace FlyMQ.Broker.Transactions;
 internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider time, Action<int, string> noAnswer)
     : IDisposable
 {
-    /// <summary>Until calls are multiplexed. A node accepts 128 connections of a peer, for all purposes.</summary>
-    private const int ConnectionsToNode = 24;
-
-    private readonly ConcurrentDictionary<int, NodeConnectionPool> _pools = new();
+    private readonly ConcurrentDictionary<int, IMultiplexedConnection> _connections = new();
 
     /// <summary>By default about the time in which the cluster gives up a node that hangs.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
@@ -25,12 +22,12 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
             return null;
         }
 
-        var pool = _pools.GetOrAdd(node, static (id, nodes) => new(nodes, id, ConnectionsToNode), nodes);
+        var connection = _connections.GetOrAdd(node, static (id, nodes) => nodes.Multiplex(id), nodes);
         using var late = new CancellationTokenSource(Timeout, time);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, abandoned);
         try
         {
-            return await pool.AskAsync(api, request, wait.Token).ConfigureAwait(false);
+            return (await connection.AskAsync(api, request, wait.Token).ConfigureAwait(false)).ToArray();
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -42,9 +39,9 @@ internal sealed class NodeCalls(INodeNetwork? nodes, NodeApi api, TimeProvider t
 
     public void Dispose()
     {
-        foreach (var pool in _pools.Values)
+        foreach (var connection in _connections.Values)
         {
-            pool.Dispose();
+            connection.Dispose();
         }
     }
 }

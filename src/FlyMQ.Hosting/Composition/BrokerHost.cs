@@ -448,6 +448,7 @@ internal sealed class BrokerHost : IRunningBroker
 
         _directoryId = identity.DirectoryId;
         identity.Require(_metadata.Image);
+        await new OldLevel(_metadata, _metadata.Nodes, time, loggers.CreateLogger("FlyMQ.Server")).RaiseAsync(cancellation);
         if (identity.IsUpgraded)
         {
             await InitialCredentials.MarkAsync(_metadata, options.DataDir, options.AdminPassword, cancellation);

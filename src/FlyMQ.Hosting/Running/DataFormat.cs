@@ -18,10 +18,7 @@ internal static class DataFormat
     /// <summary>The format of release 0.2.0. A cluster's folders keep it until the upgrade is finalised.</summary>
     public const int WithKept = 4;
 
-    /// <summary>
-    /// The format of release 6035b765, which has no kept files. A cluster's folders keep it until
-    /// the upgrade is finalised, because a node may still go back.
-    /// </summary>
+    /// <summary>The format of release 6035b765, which has no kept files.</summary>
     public const int BeforeKept = 3;
 
     /// <summary>

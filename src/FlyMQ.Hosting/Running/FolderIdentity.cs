@@ -221,12 +221,8 @@ internal sealed class FolderIdentity
 
     private static bool IsFounded(ClusterImage image) => image.ClusterId != Guid.Empty && ClusterFeatures.Levels.Keys.All(image.Features.ContainsKey);
 
-    private int FormatFor(ClusterImage image) => Math.Max(_format, MetadataVersions.Of(image) switch
-    {
-        >= MetadataVersions.DeadJobs => DataFormat.Current,
-        >= MetadataVersions.ComparedLogs => DataFormat.WithKept,
-        _ => DataFormat.BeforeKept,
-    });
+    private int FormatFor(ClusterImage image) =>
+        Math.Max(_format, MetadataVersions.Of(image) >= MetadataVersions.DeadJobs ? DataFormat.Current : DataFormat.WithKept);
 
     private string IdsOf(ClusterImage image) =>
         string.Create(CultureInfo.InvariantCulture, $"{ClusterKey}={image.ClusterIdText}\n{NodeKey}={_nodeId}\n{DirectoryKey}={KafkaUuid.ToText(DirectoryId)}\n");

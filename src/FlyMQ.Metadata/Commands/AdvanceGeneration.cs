@@ -3,8 +3,7 @@ using FlyMQ.Metadata.Encoding;
 namespace FlyMQ.Metadata.Commands;
 
 /// <summary>
-/// A running broker tells of a later generation of its folder, so that every earlier copy is recognised as old. It needs
-/// <see cref="MetadataVersions.ComparedLogs"/>.
+/// A running broker tells of a later generation of its folder, so that every earlier copy is recognised as old.
 /// </summary>
 internal sealed record AdvanceGeneration(Guid Id, int BrokerId, long BrokerEpoch, FolderGeneration Generation)
     : MetadataCommand(Id)

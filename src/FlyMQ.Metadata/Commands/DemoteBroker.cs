@@ -4,7 +4,7 @@ namespace FlyMQ.Metadata.Commands;
 
 /// <summary>
 /// Takes a broker with a slow disk out of every leadership and in-sync set that can do without it, or lets it return.
-/// It may be repeated, and needs <see cref="MetadataVersions.ComparedLogs"/>.
+/// It may be repeated.
 /// </summary>
 internal sealed record DemoteBroker(Guid Id, int BrokerId, long BrokerEpoch, bool IsDemoted) : MetadataCommand(Id)
 {

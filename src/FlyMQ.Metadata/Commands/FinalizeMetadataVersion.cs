@@ -7,6 +7,9 @@ public sealed record FinalizeMetadataVersion(Guid Id, short Level) : MetadataCom
 {
     internal override CommandType Type => CommandType.FinalizeMetadataVersion;
 
+    // No node starts below that level, and only a running one can free a full disk.
+    internal override bool IsVital => Level <= MetadataVersions.LowestServed;
+
     internal override void Write(MetadataWriter writer) => writer.Int(Level);
 
     internal static FinalizeMetadataVersion Read(Guid id, ref MetadataReader reader) => new(id, (short)reader.Int());

@@ -9,6 +9,6 @@ public sealed record PartitionChange(Guid TopicId, int Partition, LeaderEpoch Le
     /// <summary>For each member of <see cref="NewIsr"/> the broker epoch under which it has caught up, or −1 (KIP-903). Empty if none is checked.</summary>
     public ImmutableArray<long> BrokerEpochs { get; init; } = [];
 
-    /// <summary>Unverified replicas that have to copy the log anew, and so cannot stay eligible. It needs <see cref="MetadataVersions.ComparedLogs"/>.</summary>
+    /// <summary>Unverified replicas that have to copy the log anew, and so cannot stay eligible.</summary>
     internal ImmutableArray<int> Disqualified { get; init; } = [];
 }

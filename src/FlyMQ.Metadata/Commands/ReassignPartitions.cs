@@ -9,8 +9,7 @@ namespace FlyMQ.Metadata.Commands;
 public sealed record Reassignment(TopicIdPartition Id, ImmutableArray<int>? Target);
 
 /// <summary>
-/// Begins or cancels moves, each partition for itself (KIP-455). The proposer has checked that the cluster has
-/// <see cref="MetadataVersions.ChangingNodes"/>.
+/// Begins or cancels moves, each partition for itself (KIP-455).
 /// </summary>
 public sealed record ReassignPartitions(
     Guid Id,

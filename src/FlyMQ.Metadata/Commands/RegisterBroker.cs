@@ -24,11 +24,11 @@ public sealed record RegisterBroker(
     public int MinInSyncReplicas { get; init; }
 
     /// <summary>
-    /// The last process did not stop cleanly. Below <see cref="MetadataVersions.ComparedLogs"/> this is said only if it acknowledged records before it flushed them (<c>storage.sync</c>).
+    /// The last process did not stop cleanly. Below <see cref="MetadataVersions.ComparedLogs"/> this was said only if it acknowledged records before it flushed them (<c>storage.sync</c>).
     /// </summary>
     public bool MayHaveLostRecords { get; init; }
 
-    /// <summary>See <see cref="BrokerImage.Address"/>. It needs <see cref="MetadataVersions.ChangingNodes"/>.</summary>
+    /// <summary>See <see cref="BrokerImage.Address"/>.</summary>
     public string? Address { get; init; }
 
     internal override CommandType Type => CommandType.RegisterBroker;

@@ -9,8 +9,7 @@ namespace FlyMQ.Metadata.Commands;
 internal sealed record LeaderReplacement(TopicIdPartition Id, LeaderEpoch LeaderEpoch, int Successor);
 
 /// <summary>
-/// Moves leaderships that their leaders cannot serve, or whose followers cannot reach them. It needs
-/// <see cref="MetadataVersions.ComparedLogs"/>.
+/// Moves leaderships that their leaders cannot serve, or whose followers cannot reach them.
 /// </summary>
 internal sealed record ReplaceLeaders(Guid Id, ImmutableArray<LeaderReplacement> Partitions) : MetadataCommand(Id)
 {

@@ -9,8 +9,7 @@ namespace FlyMQ.Metadata.Commands;
 internal sealed record ReportedLog(TopicIdPartition Id, LeaderEpoch LeaderEpoch, LogReport Log);
 
 /// <summary>
-/// A broker says where its unverified replicas end. The report that completes a comparison elects the leader. It needs
-/// <see cref="MetadataVersions.ComparedLogs"/>.
+/// A broker says where its unverified replicas end. The report that completes a comparison elects the leader.
 /// </summary>
 internal sealed record ReportLogs(Guid Id, int BrokerId, long BrokerEpoch, ImmutableArray<ReportedLog> Logs)
     : MetadataCommand(Id)

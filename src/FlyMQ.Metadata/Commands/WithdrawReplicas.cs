@@ -17,8 +17,7 @@ public enum ReplicaTrouble
     Lost,
 
     /// <summary>
-    /// Its log is from an old copy of the folder. It counts as lost, unless the other complete ones are lost too. This
-    /// needs <see cref="MetadataVersions.ComparedLogs"/>.
+    /// Its log is from an old copy of the folder. It counts as lost, unless the other complete ones are lost too.
     /// </summary>
     Old,
 }

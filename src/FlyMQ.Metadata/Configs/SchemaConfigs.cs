@@ -43,12 +43,6 @@ internal static class SchemaConfigs
     public static SchemaValidation? Of(TopicImage topic) =>
         Read(name => topic.Configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default!);
 
-    /// <summary>A leader of an earlier release would check nothing. Null if these keys may be set.</summary>
-    public static string? Lacking(ClusterImage image, IEnumerable<string> set) =>
-        set.FirstOrDefault(name => Array.Exists(Keys, key => key.Name == name)) is { } found
-            ? MetadataVersions.Lacking(image, MetadataVersions.ComparedLogs, found)
-            : null;
-
     private static string Check(string part) => $"confluent.{part}.schema.validation";
 
     private static string Strategy(string part) => $"confluent.{part}.subject.name.strategy";

@@ -115,8 +115,7 @@ internal static class TieringConfigs
         var config = configs.TopicConfig(image, topic);
         var tiering = config.Tiering!;
         var (ms, bytes) = config.Delete ? (config.RetentionMs, config.RetentionBytes) : (-1, -1);
-        return MetadataVersions.Lacking(image, MetadataVersions.Tiering, Enable)
-            ?? (topic.IsInternal ? $"The broker's own topic {topic.Name} cannot be tiered." : null)
+        return (topic.IsInternal ? $"The broker's own topic {topic.Name} cannot be tiered." : null)
             ?? ProblemOfLocal("retention.ms", tiering.LocalRetentionMs, ms)
             ?? ProblemOfLocal("retention.bytes", tiering.LocalRetentionBytes, bytes)
             ?? ProblemOfLag("ms", tiering.CopyLag.Ms, tiering.LocalRetentionMs)

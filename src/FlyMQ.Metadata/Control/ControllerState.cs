@@ -81,7 +81,7 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
             return [];
         }
 
-        List<MetadataCommand> commands = [.. image.Brokers.Values.SelectMany(broker => Judge(broker, image, nowMs))];
+        List<MetadataCommand> commands = [.. image.Brokers.Values.SelectMany(broker => Judge(broker, nowMs))];
         if (commands.Count == 0 && nowMs >= _electsAtMs)
         {
             _electsAtMs = nowMs + ElectionIntervalMs;
@@ -91,15 +91,12 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
         return commands;
     }
 
-    private IEnumerable<MetadataCommand> Judge(BrokerImage broker, ClusterImage image, long nowMs)
+    private IEnumerable<MetadataCommand> Judge(BrokerImage broker, long nowMs)
     {
-        var mayDemote = MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs;
         var session = _sessions[broker.Id];
         var isSlow = HasSlowDisk(broker.Id, nowMs);
         // Demotion has moved what can be moved. Fencing also takes the partitions offline that have no other replica.
-        var hangsAfterMs = mayDemote
-            ? options.SlowReplicaMs + (5L * options.HeartbeatIntervalMs)
-            : options.SlowReplicaMs;
+        var hangsAfterMs = options.SlowReplicaMs + (5L * options.HeartbeatIntervalMs);
         var hangs = session.Last.Disk.PendingMs >= hangsAfterMs && (isSlow || broker.Fenced);
         if (ShouldBeFenced(session, broker, hangs, nowMs) is { } fenced && fenced != broker.Fenced)
         {
@@ -107,8 +104,7 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
         }
 
         if (
-            mayDemote
-            && session.Last.BrokerEpoch == broker.Epoch
+            session.Last.BrokerEpoch == broker.Epoch
             && (broker.IsDemoted ? !isSlow && session.HasRecovered(nowMs) : isSlow)
         )
         {
@@ -178,7 +174,7 @@ public sealed class ControllerState(ControllerOptions options, ConfigResolver co
             select new DemoteBroker(newId(), broker.Id, broker.Epoch, IsDemoted: true),
         ];
         var reachability = ReachabilityOrNull(image, nowMs);
-        if (reachability is not null && MetadataVersions.Of(image) >= MetadataVersions.ComparedLogs)
+        if (reachability is not null)
         {
             var pieces = reachability.Replacements().Chunk(LeaderBalance.PartitionsOfCommand);
             commands.AddRange(pieces.Select(piece => new ReplaceLeaders(newId(), [.. piece])));

@@ -5,7 +5,7 @@ using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata.Mirrors;
 
-/// <summary>A command about one mirror. Like all commands of this folder, it needs <see cref="MetadataVersions.Mirrors"/>.</summary>
+/// <summary>A command about one mirror.</summary>
 /// <param name="MirrorId">A mirror that was created again under its name is not touched.</param>
 internal abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand(Id)
 {

@@ -18,8 +18,8 @@ public interface INodeNetwork
     /// <summary>A connection of the caller's own, so that its requests never queue behind those of others.</summary>
     INodeConnection Connect(int nodeId);
 
-    /// <summary>A connection for many callers; null while some node may run a release that has none.</summary>
-    internal IMultiplexedConnection? Multiplex(int nodeId) => null;
+    /// <summary>A connection for many callers, where a request that waits at the node delays no other.</summary>
+    internal IMultiplexedConnection Multiplex(int nodeId);
 
     /// <summary>Answers one kind of request from now on. Until then such a request fails at its sender.</summary>
     void Serve(NodeApi api, NodeHandler handler);

@@ -92,13 +92,12 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
     }
 
     /// <summary>Takes the <see cref="Callers"/> of a voter that this node has reached.</summary>
-    /// <param name="callers">Null from an earlier release, which dials all registered addresses itself.</param>
-    public void Confirm(IReadOnlyList<(int NodeId, string Address)>? callers)
+    public void Confirm(IReadOnlyList<(int NodeId, string Address)> callers)
     {
         var image = Image();
-        foreach (var (node, address) in callers ?? [.. image.Brokers.Values.Select(b => (b.Id, b.Address!))])
+        foreach (var (node, address) in callers)
         {
-            if (address is not null && image.BrokerOrNull(node)?.Address == address)
+            if (image.BrokerOrNull(node)?.Address == address)
             {
                 _confirmed[node] = address;
             }
@@ -113,6 +112,9 @@ internal sealed class NodeDirectory(int nodeId, IReadOnlyDictionary<int, EndPoin
     public string? ObjectionTo(NodeHello other) =>
         IsReplaced(other)
             ? $"node {other.NodeId} was replaced by the one at {Image().BrokerOrNull(other.NodeId)?.Address}, and its old data folder cannot come back"
+        : other.IsTooOld
+            ? $"node {other.NodeId} runs a release before 0.2.0, and node {nodeId} cannot run beside it. Stop all nodes and "
+                + "upgrade them together, or upgrade one by one to 0.2.0 first and run \"flymq-cli cluster finalize\""
         : MetadataVersions.Of(Image()) is var level && other.MetadataVersion < level
             ? $"the cluster has {MetadataVersions.Feature} {level}, and the release of node {other.NodeId} reads at most {other.MetadataVersion}"
         // Only a new node is refused, so that access rules can be turned on and off one node at a time.

@@ -18,4 +18,7 @@ internal sealed partial class NodeEvents(ILogger logger)
 
     [LoggerMessage(4104, LogLevel.Error, "The request {Api} of node {Node} failed")]
     public partial void CallFailed(NodeApi api, int node, Exception error);
+
+    [LoggerMessage(4105, LogLevel.Error, "A node is refused: {Reason}")]
+    public partial void TooOld(string reason);
 }

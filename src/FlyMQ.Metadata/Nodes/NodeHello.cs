@@ -12,7 +12,7 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
 {
     public const int MaxBytes = 4096;
 
-    /// <summary>Where the sender is reached. A release with fixed nodes sends none of the fields from here on.</summary>
+    /// <summary>Where the sender is reached.</summary>
     public string? Address { get; init; }
 
     public Guid ClusterId { get; init; }
@@ -21,6 +21,9 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
 
     /// <summary>The highest level that the sender reads.</summary>
     public short MetadataVersion { get; init; }
+
+    /// <summary>The sender runs a release before 0.2.0.</summary>
+    public bool IsTooOld => MetadataVersion < MetadataVersions.LowestServed;
 
     /// <summary>In an answer, why the caller is refused.</summary>
     public string? Refusal { get; init; }
@@ -68,7 +71,7 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
                     Address = reader.TextOrNull(),
                     ClusterId = reader.Uuid(),
                     DirectoryId = reader.Uuid(),
-                    MetadataVersion = Math.Max(MetadataVersions.FixedNodes, (short)reader.Int()),
+                    MetadataVersion = (short)reader.Int(),
                     Refusal = reader.TextOrNull(),
                     IsCallerReplaced = reader.Bool(),
                     IsOpenToAll = reader.Bool(),
@@ -145,8 +148,7 @@ internal sealed record NodeHello(int NodeId, Guid Process, string Nodes)
     }
 
     // The addresses may differ, because the lists of running nodes do not show that a voter has moved.
-    private bool HasVotersOf(NodeHello other) =>
-        other.Address is null ? other.Nodes == Nodes : other.VoterIds.SequenceEqual(VoterIds);
+    private bool HasVotersOf(NodeHello other) => other.VoterIds.SequenceEqual(VoterIds);
 
     private bool IsForeign(NodeHello other) =>
         other.ClusterId != ClusterId && other.ClusterId != Guid.Empty && ClusterId != Guid.Empty;

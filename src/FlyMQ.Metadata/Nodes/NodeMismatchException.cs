@@ -9,4 +9,7 @@ internal sealed class NodeMismatchException(string message, bool hasWrongOwnId =
 
     /// <summary>Another machine has registered under this node's id.</summary>
     public bool IsReplaced { get; init; }
+
+    /// <summary>The other node runs a release before 0.2.0.</summary>
+    public bool IsPeerTooOld { get; init; }
 }

@@ -14,31 +14,25 @@ public static class NodeVersions
         short level,
         TimeProvider time,
         CancellationToken cancellation
-    )
-    {
-        using var late = new CancellationTokenSource(Timeout, time);
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        var obstacles = await Task.WhenAll(nodes.Peers.Select(AskAsync)).ConfigureAwait(false);
-        return [.. obstacles.OfType<string>()];
+    ) =>
+        [
+            .. from reply in await AskAllAsync(nodes, time, cancellation).ConfigureAwait(false)
+            where reply.Highest < level
+            select reply.Failure is null
+                ? $"Node {reply.Node} reads at most {reply.Highest}."
+                : $"Node {reply.Node} is down, or runs an earlier release.",
+        ];
 
-        async Task<string?> AskAsync(int node)
-        {
-            using var connection = nodes.Connect(node);
-            try
-            {
-                var answer = await connection
-                    .AskAsync(NodeApi.MetadataVersion, default, wait.Token)
-                    .ConfigureAwait(false);
-                var highest = Read(answer.Span);
-                return highest >= level ? null : $"Node {node} reads at most {highest}.";
-            }
-            catch (Exception error) when (error is IOException or OperationCanceledException)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                return $"Node {node} is down, or runs an earlier release.";
-            }
-        }
-    }
+    /// <summary>The refusal of a node that runs now, with a release before 0.2.0; null if none answers.</summary>
+    public static async Task<string?> TooOldAsync(
+        INodeNetwork nodes,
+        TimeProvider time,
+        CancellationToken cancellation
+    ) =>
+        (await AskAllAsync(nodes, time, cancellation).ConfigureAwait(false))
+            .Select(reply => reply.Failure)
+            .FirstOrDefault(failure => failure is NodeMismatchException { IsPeerTooOld: true })
+            ?.Message;
 
     internal static void Serve(INodeNetwork nodes) => nodes.Serve(NodeApi.MetadataVersion, static (_, _, answer) =>
         {
@@ -52,5 +46,33 @@ public static class NodeVersions
     {
         BinaryPrimitives.WriteInt16LittleEndian(answer.GetSpan(sizeof(short)), level);
         answer.Advance(sizeof(short));
+    }
+
+    private static async Task<(int Node, short Highest, Exception? Failure)[]> AskAllAsync(
+        INodeNetwork nodes,
+        TimeProvider time,
+        CancellationToken cancellation
+    )
+    {
+        using var late = new CancellationTokenSource(Timeout, time);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        return await Task.WhenAll(nodes.Peers.Select(AskAsync)).ConfigureAwait(false);
+
+        async Task<(int, short, Exception?)> AskAsync(int node)
+        {
+            using var connection = nodes.Connect(node);
+            try
+            {
+                var answer = await connection
+                    .AskAsync(NodeApi.MetadataVersion, default, wait.Token)
+                    .ConfigureAwait(false);
+                return (node, Read(answer.Span), null);
+            }
+            catch (Exception error) when (error is IOException or OperationCanceledException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                return (node, 0, error);
+            }
+        }
     }
 }

@@ -152,9 +152,9 @@ internal sealed class SocketNodeConnection(SocketNodeNetwork network, int nodeId
             await network.Hello.WriteAsync(link, wait.Token).ConfigureAwait(false);
             var answer = await NodeHello.ReadAsync(link, wait.Token).ConfigureAwait(false);
             network.Hello.RequireAnswerOf(nodeId, _address, answer);
-            if (network.Directory.ObjectionTo(answer) is { } objection)
+            if (network.ObjectionTo(answer) is { } objection)
             {
-                throw new NodeMismatchException(objection);
+                throw new NodeMismatchException(objection) { IsPeerTooOld = answer.IsTooOld };
             }
 
             _link = link;

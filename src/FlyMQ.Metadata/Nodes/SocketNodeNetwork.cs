@@ -29,6 +29,7 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly ConcurrentDictionary<NodeApi, NodeHandler> _handlers = new();
     private readonly ConcurrentDictionary<NodeLink, bool> _links = new();
     private readonly ConcurrentDictionary<NodeLink, (NodeDirectory.Caller Caller, Task Ended)> _served = new();
+    private readonly ConcurrentDictionary<int, bool> _tooOld = new();
     private readonly PendingHandshakes _handshakes = new();
     private readonly CancellationTokenSource _stopped = new();
     private readonly Socket _listener;
@@ -80,10 +81,23 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
 
     public INodeConnection Connect(int nodeId) => new SocketNodeConnection(this, nodeId);
 
-    public IMultiplexedConnection? Multiplex(int nodeId) =>
-        MetadataVersions.Of(Directory.Image()) >= MetadataVersions.ComparedLogs
-            ? new MultiplexedConnection(this, nodeId)
-            : null;
+    public IMultiplexedConnection Multiplex(int nodeId) => new MultiplexedConnection(this, nodeId);
+
+    /// <summary>Why this node exchanges nothing with a process; null if it does. An old release is logged once.</summary>
+    public string? ObjectionTo(NodeHello other)
+    {
+        var objection = Directory.ObjectionTo(other);
+        if (!other.IsTooOld)
+        {
+            _tooOld.TryRemove(other.NodeId, out _);
+        }
+        else if (_tooOld.TryAdd(other.NodeId, true))
+        {
+            Events.TooOld(objection!);
+        }
+
+        return objection;
+    }
 
     public string? AddressOf(int nodeId) => Directory.AddressOf(nodeId);
 
@@ -223,7 +237,7 @@ internal sealed class SocketNodeNetwork : INodeNetwork, IAsyncDisposable
             }
 
             var hello = await NodeHello.ReadAsync(link, late.Token).ConfigureAwait(false);
-            var refusal = Directory.ObjectionTo(hello);
+            var refusal = ObjectionTo(hello);
             if (refusal is null && Hello.Accepts(hello))
             {
                 admitted = Directory.TryAdmit(hello, out var known) ? known : null;

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Schemas;
 
 /// <summary>
 /// A change of the schema registry. Its proposer has judged it, and it takes effect only if what the proposer saw still
-/// holds. It needs <see cref="MetadataVersions.ComparedLogs"/>.
+/// holds.
 /// </summary>
 internal abstract record SchemaCommand(Guid Id, SchemaBasis Basis) : MetadataCommand(Id)
 {

@@ -18,8 +18,7 @@ internal sealed record AdoptedPointer(
 );
 
 /// <summary>
-/// Makes a stranger's catalog the cluster's own, so that tiering goes on. It happens whole or not at all, and needs
-/// <see cref="MetadataVersions.Tiering"/>.
+/// Makes a stranger's catalog the cluster's own, so that tiering goes on. It happens whole or not at all.
 /// </summary>
 /// <param name="Others">The strangers' catalogs of the same version.</param>
 /// <param name="Trash">The catalog's tiered topics that the cluster lacks.</param>

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>
 /// A step in the writing of a catalog. It tells of the catalogs in the bucket that the controller does not know. The
-/// state machine judges them, because the controller's image may be old. It needs <see cref="MetadataVersions.Tiering"/>.
+/// state machine judges them, because the controller's image may be old.
 /// </summary>
 internal abstract record CatalogCommand(Guid Id, ObjectId Catalog, ImmutableArray<ObjectId> Unknown)
     : MetadataCommand(Id)

@@ -19,8 +19,7 @@ internal sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, 
 }
 
 /// <summary>
-/// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself. It needs
-/// <see cref="MetadataVersions.Tiering"/>.
+/// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself.
 /// </summary>
 internal sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) : MetadataCommand(Id)
 {

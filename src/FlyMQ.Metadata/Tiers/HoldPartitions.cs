@@ -6,8 +6,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>
-/// Has these tiered partitions take no records, and ends any earlier hold. So an adoption knows all that it gives up. It
-/// needs <see cref="MetadataVersions.Tiering"/>.
+/// Has these tiered partitions take no records, and ends any earlier hold. So an adoption knows all that it gives up.
 /// </summary>
 internal sealed record HoldPartitions(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {

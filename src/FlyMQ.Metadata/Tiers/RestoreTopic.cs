@@ -7,8 +7,7 @@ using FlyMQ.Records;
 namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>
-/// Creates a topic with the records that the bucket has of another. Its one item has the new topic's id. It needs
-/// <see cref="MetadataVersions.Tiering"/>.
+/// Creates a topic with the records that the bucket has of another. Its one item has the new topic's id.
 /// </summary>
 /// <param name="Topic">Has as many partitions as the source. Its id is only the random part of the real one.</param>
 internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) : MetadataCommand(Id)
@@ -129,7 +128,7 @@ internal sealed record RestoreTopic(Guid Id, NewTopic Topic, TierSource Source) 
             : restored;
 }
 
-/// <summary>Restored partitions have their own copies of all that they need. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
+/// <summary>Restored partitions have their own copies of all that they need.</summary>
 internal sealed record ForgetSources(Guid Id, ImmutableArray<TopicIdPartition> Partitions) : MetadataCommand(Id)
 {
     internal override CommandType Type => CommandType.ForgetSources;

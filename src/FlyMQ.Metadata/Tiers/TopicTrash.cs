@@ -50,7 +50,7 @@ internal sealed class TopicTrash
         );
 }
 
-/// <summary>Gives up deleted topics, so that a sweep deletes their objects. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
+/// <summary>Gives up deleted topics, so that a sweep deletes their objects.</summary>
 internal sealed record EmptyTrash(Guid Id, ImmutableArray<Guid> TopicIds) : MetadataCommand(Id)
 {
     internal override CommandType Type => CommandType.EmptyTrash;

@@ -38,13 +38,13 @@ internal sealed class FollowerRole(Partition partition, LeaderEpoch epoch, Follo
 
     /// <summary>The leader's last word on how far all replicas have cleaned, and should clean.</summary>
     public (Offset CleanOnAll, Offset Goal) Cleaning =>
-        (_cleaning.IsPlain || partition.KeepsTransactions ? _cleaning.CleanOnAll : Offset.Zero, _cleaning.Goal);
+        (_cleaning.IsPlain ? _cleaning.CleanOnAll : Offset.Zero, _cleaning.Goal);
 
     /// <summary>Under the lock. The log reaches a high watermark that the leader has told after its last gap was copied.</summary>
     public bool HasCaughtUp { get; private set; }
 
     /// <inheritdoc cref="ReplicaPosition.IsPlain"/>
-    public bool IsPlain => Log.CleanUpTo > Offset.Zero && Log.IsPlain && !partition.KeepsTransactions;
+    public bool IsPlain => Log.CleanUpTo > Offset.Zero && Log.IsPlain;
 
     /// <summary>
     /// Consumers are sent away until the leader answers again. A node that is cut off does not learn that it has left

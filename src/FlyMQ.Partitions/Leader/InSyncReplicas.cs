@@ -85,14 +85,16 @@ internal sealed class InSyncReplicas
         return start;
     }
 
-    /// <summary>The least offset that a follower has cleaned up to, in sync or not. One that has not fetched counts as 0.</summary>
-    /// <param name="onlyPlain">So does one that may have transactional batches there.</param>
-    public Offset CleanOnFollowers(bool onlyPlain)
+    /// <summary>
+    /// The least offset that a follower has cleaned up to, in sync or not. One that has not fetched counts as 0, and so
+    /// does one that may have transactional batches there.
+    /// </summary>
+    public Offset CleanOnFollowers()
     {
         var least = new Offset(long.MaxValue);
         foreach (var follower in _followers)
         {
-            least = Offset.Min(least, onlyPlain && !follower.IsPlain ? Offset.Zero : follower.CleanUpTo);
+            least = Offset.Min(least, follower.IsPlain ? follower.CleanUpTo : Offset.Zero);
         }
 
         return least;

@@ -46,10 +46,7 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
 
     /// <summary>Under the lock. How far all followers have cleaned, and how far one of them waits for that.</summary>
     public (Offset CleanOnAll, Offset Goal) Cleaning =>
-        (
-            Isr?.CleanOnFollowers(!partition.KeepsTransactions) ?? new Offset(long.MaxValue),
-            Isr?.CleanGoal(Offset.Zero) ?? Offset.Zero
-        );
+        (Isr?.CleanOnFollowers() ?? new Offset(long.MaxValue), Isr?.CleanGoal(Offset.Zero) ?? Offset.Zero);
 
     private int MinInSync => partition.Rules.MinInSyncReplicas;
 
@@ -286,13 +283,12 @@ internal sealed class LeaderRole(Partition partition, LeaderEpoch firstEpoch)
             // The other followers have to hear how far all have cleaned.
             advanced = PublishIfCommitted() || hasCleaned;
             _deletions?.CompleteUpTo(isr.LowWatermark(partition.View.LogStartOffset));
-            var onlyPlain = !partition.KeepsTransactions;
-            var cleanOnAll = Offset.Min(ConfirmedLog.CleanUpToOf(partition), isr.CleanOnFollowers(onlyPlain));
+            var cleanOnAll = Offset.Min(ConfirmedLog.CleanUpToOf(partition), isr.CleanOnFollowers());
             answer = answer with
             {
                 Offset = partition.View.HighWatermark,
                 CleanOnAll = cleanOnAll,
-                IsPlain = onlyPlain && cleanOnAll > Offset.Zero && log.IsPlain,
+                IsPlain = cleanOnAll > Offset.Zero && log.IsPlain,
                 CleanGoal = isr.CleanGoal(log.CleanGoal),
             };
         }

@@ -11,7 +11,7 @@ internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
 {
     /// <summary>How far the other replicas are told that this one has cleaned.</summary>
     public static Offset CleanUpToOf(Partition partition) =>
-        partition.Assignment is not { HasGenerations: true } ? CleanWithBucket(partition)
+        partition.Assignment is null ? CleanWithBucket(partition)
         : partition.Confirmed is { } confirmed && confirmed.Cuts == partition.Cuts
             ? Offset.Min(confirmed.CleanUpTo, CleanWithBucket(partition))
         : Offset.Zero;
@@ -21,7 +21,7 @@ internal sealed record ConfirmedLog(Offset CleanUpTo, int Cuts)
     /// place, and nobody has kept tombstones for that.
     /// </summary>
     public static bool IsAwaitedBy(Partition partition) =>
-        partition is { Confirmed: null, Assignment: { HasGenerations: true, IsIncomplete: true } };
+        partition is { Confirmed: null, Assignment.IsIncomplete: true };
 
     /// <returns>What the next generation would confirm; null if the replica needs none.</returns>
     public static ConfirmedLog? NextOf(Partition partition)

@@ -35,12 +35,6 @@ public sealed record ReplicaAssignment(
     /// <summary>A log that ends before this epoch may have committed records that an unclean election has given up.</summary>
     internal LeaderEpoch UncleanEpoch { get; init; } = new(int.MaxValue);
 
-    /// <inheritdoc cref="Storage.Compaction.CleaningLimits.KeepsTransactions"/>
-    internal bool KeepsTransactions { get; init; }
-
-    /// <summary>The other replicas hear only of the <see cref="ConfirmedLog"/>.</summary>
-    internal bool HasGenerations { get; init; }
-
     /// <summary>The most that <c>min.insync.replicas</c> can ask for.</summary>
     public int ReplicationFactor => Replicas.Length - Adding.Length;
 }

@@ -20,12 +20,12 @@ public readonly record struct ReplicaFetchHead(long BrokerEpoch, long Sequence, 
     private const int MaxAnswerBytes = 8 << 20;
     private const int EarlyBit = 0x80;
 
-    /// <summary>How often the leader halves its largest answer, for a slow link. 0 below metadata.version 35.</summary>
+    /// <summary>How often the leader halves its largest answer, for a slow link.</summary>
     internal int Halvings { get; init; }
 
     /// <summary>
     /// The follower still flushes the last answer, and will soon have to say so. The leader therefore does not wait for
-    /// records. Never below metadata.version 35.
+    /// records.
     /// </summary>
     internal bool IsEarly { get; init; }
 
@@ -86,13 +86,13 @@ public readonly record struct ReplicaPosition(
     private const int ReadersBit = 0x80;
     private const int PlainBit = 0x40;
 
-    /// <summary>Consumers fetch from it, so it wants each high watermark at once. Never below metadata.version 34.</summary>
+    /// <summary>Consumers fetch from it, so it wants each high watermark at once.</summary>
     public bool HasReaders { get; init; }
 
     /// <summary>How far it has cleaned a compacted log.</summary>
     public Offset CleanUpTo { get; init; }
 
-    /// <summary>No batch below <see cref="CleanUpTo"/> needs a marker. Never below metadata.version 35.</summary>
+    /// <summary>No batch below <see cref="CleanUpTo"/> needs a marker.</summary>
     internal bool IsPlain { get; init; }
 
     /// <summary>How far it waits for the other replicas to clean.</summary>
@@ -170,7 +170,7 @@ public readonly record struct ReplicaAnswer(
     /// <summary>How far every assigned replica has cleaned a compacted log.</summary>
     public Offset CleanOnAll { get; init; }
 
-    /// <summary>No replica has a batch below <see cref="CleanOnAll"/> that needs a marker. Never below metadata.version 35.</summary>
+    /// <summary>No replica has a batch below <see cref="CleanOnAll"/> that needs a marker.</summary>
     internal bool IsPlain { get; init; }
 
     /// <summary>The furthest that any replica waits for the others to clean.</summary>

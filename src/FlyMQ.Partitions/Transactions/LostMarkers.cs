@@ -55,11 +55,9 @@ internal static class LostMarkers
             }
 
             var end = EndOf(open);
-            // An unclean election may have given up an abort marker. Below metadata.version 35 nothing tells of one.
+            // An unclean election may have given up an abort marker. Nothing tells of one before metadata.version 35.
             var mayBeGivenUp =
-                end > log.StartOffset
-                && partition.Assignment is { KeepsTransactions: false } roles
-                && log.EpochAt(end - 1) < roles.UncleanEpoch;
+                end > log.StartOffset && partition.Assignment is { } roles && log.EpochAt(end - 1) < roles.UncleanEpoch;
             return end < log.GapsBelow && !mayBeGivenUp ? (open, end) : null;
         }
     }

@@ -81,7 +81,7 @@ internal sealed class BatchCleaner(
 
         var horizonMs = hasTombstone && header.NextOffset <= rules.UpTo ? AwaitRemoval(header) : null;
         // Replicas remove a committed record at different times. As a plain batch it needs no marker wherever it stays.
-        var next = rules.KeepsTransactions ? header : BatchThinner.AsPlain(header);
+        var next = BatchThinner.AsPlain(header);
         return _kept.Count < header.RecordCount || horizonMs is not null
                 ? _thinner.Thin(next with { MaxTimestamp = maxTimestampMs }, opened.RecordBytes.Span, _kept, horizonMs)
             : next.Attributes != header.Attributes ? _thinner.Relabel(next, batch.Span[RecordBatchHeader.Size..])
@@ -91,7 +91,7 @@ internal sealed class BatchCleaner(
     private ReadOnlyMemory<byte> CleanMarker(ReadOnlyMemory<byte> batch, in RecordBatchHeader header, bool stays)
     {
         var type = TransactionMarkers.TypeOf(batch.Span, header);
-        if (type is null || (type == ControlRecordType.Commit && rules.KeepsTransactions))
+        if (type is null)
         {
             return batch;
         }

@@ -7,17 +7,12 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="HighWatermark">Markers below it tell which transactions were aborted.</param>
 /// <param name="CleanOnOthers">
 /// The least <see cref="IPartitionLog.CleanUpTo"/> of the other replicas. Tombstones and markers from there on stay.
+/// A log that is not <see cref="IPartitionLog.IsPlain"/> counts as 0.
 /// </param>
 public readonly record struct CleaningLimits(Offset LastStableOffset, Offset HighWatermark, Offset CleanOnOthers)
 {
     /// <summary>The greatest <see cref="IPartitionLog.CleanGoal"/> of the replicas.</summary>
     public Offset Goal { get; init; }
-
-    /// <summary>
-    /// Another replica may run a release that leaves committed batches transactional. This one then does so too, and keeps
-    /// their markers. Otherwise <see cref="CleanOnOthers"/> counts only logs that are <see cref="IPartitionLog.IsPlain"/>.
-    /// </summary>
-    public bool KeepsTransactions { get; init; }
 
     /// <summary>Transactions that are aborted in spite of their commit markers; null without any.</summary>
     internal IReadOnlyList<AbortedTransaction>? Withdrawn { get; init; }

@@ -69,8 +69,7 @@ internal sealed class CleaningPass(
             _state.SnapshotAt,
             now.EarliestMs,
             config.DeleteRetentionMs,
-            options.MaxOpenedBytes,
-            limits.KeepsTransactions
+            options.MaxOpenedBytes
         )
         {
             IsTimeInDoubt = !now.IsSure,
@@ -91,7 +90,7 @@ internal sealed class CleaningPass(
                 {
                     CleanUpTo = upTo,
                     Removals = cleaner.Removals,
-                    IsPlain = !limits.KeepsTransactions && (_state.Progress.IsPlain || plan.End >= upTo),
+                    IsPlain = _state.Progress.IsPlain || plan.End >= upTo,
                 };
             }
 
@@ -224,7 +223,7 @@ internal sealed class CleaningPass(
                 before.Removals.And(cleaner.Removals)
             )
             {
-                IsPlain = before.IsPlain && !limits.KeepsTransactions,
+                IsPlain = before.IsPlain,
             };
             new SegmentSwap(store, log).Run(old, segment, progress, cleaned.Swap);
         });

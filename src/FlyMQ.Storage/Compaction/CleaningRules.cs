@@ -11,7 +11,6 @@ namespace FlyMQ.Storage.Compaction;
 /// <param name="NowMs">The time of the pass, ms since 1970.</param>
 /// <param name="DeleteRetentionMs"><c>delete.retention.ms</c>.</param>
 /// <param name="MaxOpenedBytes">The most bytes that a batch may have when it is decompressed.</param>
-/// <param name="KeepsTransactions">See <see cref="CleaningLimits.KeepsTransactions"/>.</param>
 internal sealed record CleaningRules(
     Offset UpTo,
     Offset ReadableUpTo,
@@ -20,8 +19,7 @@ internal sealed record CleaningRules(
     Offset SnapshotAt,
     long NowMs,
     long DeleteRetentionMs,
-    int MaxOpenedBytes,
-    bool KeepsTransactions
+    int MaxOpenedBytes
 )
 {
     /// <summary>It may be later than <see cref="NowMs"/>, so no delete horizon is stored yet.</summary>

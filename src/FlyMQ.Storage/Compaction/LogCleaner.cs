@@ -273,8 +273,7 @@ internal sealed class LogCleaner(
         return IsDue(plan) && RunPass(log, config, plan, limits, truncations, now, HasOldWork(plan));
 
         // A log that an earlier release has cleaned gets one pass that makes its batches plain.
-        bool HasOldWork(CleaningPlan plan) =>
-            removalsAreDue || (!progress.IsPlain && !limits.KeepsTransactions && plan.End >= plan.DirtyFrom);
+        bool HasOldWork(CleaningPlan plan) => removalsAreDue || (!progress.IsPlain && plan.End >= plan.DirtyFrom);
 
         CleaningPlan PlanBelow(Offset end) =>
             CleaningPlan.Of(

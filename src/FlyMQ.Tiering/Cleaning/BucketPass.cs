@@ -99,8 +99,7 @@ internal sealed class BucketPass : IDisposable
             SnapshotAt: pointer.End,
             nowMs,
             config.DeleteRetentionMs,
-            _maxOpenedBytes,
-            KeepsTransactions: false
+            _maxOpenedBytes
         );
         return await ReplaceAsync(pointer, manifest, rules).ConfigureAwait(false);
     }

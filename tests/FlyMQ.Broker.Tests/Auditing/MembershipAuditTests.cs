@@ -68,6 +68,8 @@ public sealed class MembershipAuditTests
 
         public INodeConnection Connect(int nodeId) => throw new NotSupportedException();
 
+        public IMultiplexedConnection Multiplex(int nodeId) => throw new NotSupportedException();
+
         public void Serve(NodeApi api, NodeHandler handler) { }
     }
 }

@@ -131,35 +131,24 @@ public sealed class ConsumerGroupApisTests(GuardedBroker broker) : IClassFixture
     }
 
     [Fact]
-    public async Task Members_are_refused_until_all_nodes_can_read_their_records()
+    public async Task A_member_joins_before_the_upgrade_is_final()
     {
         await using var upgraded = new UpgradedBroker();
         await upgraded.InitializeAsync();
         await using var client = await upgraded.ConnectAsync();
-        async Task<bool> HasFeatureAsync() =>
-            (
-                await client.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "a", ClientSoftwareVersion = "1" })
-            ).FinalizedFeatures.Exists(f => f.Name == "group.version");
 
-        var refused = await client.AskAsync(Join("early"));
-        Assert.Equal((ErrorCode.UnsupportedVersion, false), (refused.ErrorCode, await HasFeatureAsync()));
-        Assert.Contains("cluster finalize", refused.ErrorMessage, StringComparison.Ordinal);
-
-        await client.AskAsync(
-            new UpdateFeaturesRequest
-            {
-                FeatureUpdates =
-                [
-                    new() { Feature = MetadataVersions.Feature, MaxVersionLevel = MetadataVersions.Latest },
-                ],
-            }
-        );
         await client.AskAsync(new FindCoordinatorRequest { CoordinatorKeys = ["early"] });
         await Until.TrueAsync(
             async () => (await client.AskAsync(Join("early"))).ErrorCode == ErrorCode.None,
             "the member joins"
         );
-        Assert.True(await HasFeatureAsync());
+        var raise = new UpdateFeaturesRequest
+        {
+            FeatureUpdates = [new() { Feature = MetadataVersions.Feature, MaxVersionLevel = MetadataVersions.Latest }],
+        };
+
+        Assert.Equal(ErrorCode.None, (await client.AskAsync(raise)).ErrorCode);
+        Assert.Equal(MetadataVersions.Latest, MetadataVersions.Of(upgraded.Metadata.Image));
     }
 
     private static ConsumerGroupHeartbeatRequest Join(string group) =>
@@ -217,6 +206,6 @@ public sealed class ConsumerGroupApisTests(GuardedBroker broker) : IClassFixture
     private sealed class UpgradedBroker : TestBroker
     {
         protected override ImmutableSortedDictionary<string, short> Features =>
-            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ChangingNodes);
+            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ComparedLogs);
     }
 }

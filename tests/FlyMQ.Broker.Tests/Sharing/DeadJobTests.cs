@@ -214,6 +214,6 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
     private sealed class UnfinalisedBroker : ShareBroker
     {
         protected override ImmutableSortedDictionary<string, short> Features =>
-            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ShareGroups);
+            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ComparedLogs);
     }
 }

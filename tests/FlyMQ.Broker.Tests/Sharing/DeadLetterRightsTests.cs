@@ -126,7 +126,7 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
     [Fact]
     public async Task A_topic_that_nobody_is_known_to_have_named_gets_letters_only_until_the_upgrade_is_final()
     {
-        await using var upgraded = new GuardedBroker { Level = MetadataVersions.ShareGroups };
+        await using var upgraded = new GuardedBroker { Level = MetadataVersions.ComparedLogs };
         await upgraded.InitializeAsync();
         await using var client = await upgraded.ConnectAsync();
         string? Problem(string group) =>

@@ -240,32 +240,9 @@ public sealed class ShareGroupTests(ShareBroker broker) : IClassFixture<ShareBro
         Assert.Equal(ErrorCode.InvalidConfig, await scene.SetAsync(setting));
     }
 
-    [Fact]
-    public async Task Members_are_refused_until_all_nodes_can_read_their_records()
-    {
-        await using var upgraded = new UpgradedBroker();
-        await upgraded.InitializeAsync();
-        await using var scene = await ShareScene.OpenAsync(upgraded);
-        var worker = await scene.JoinAsync(beats: false);
-
-        Assert.Equal(ErrorCode.UnsupportedVersion, (await worker.BeatAsync(epoch: 0, [scene.Topic])).ErrorCode);
-        Assert.Equal(ErrorCode.UnsupportedVersion, (await worker.Connection.AskAsync(worker.NextFetch())).ErrorCode);
-        Assert.Equal(
-            ErrorCode.UnsupportedVersion,
-            (await scene.Admin.AskAsync(new AlterShareGroupOffsetsRequest { GroupId = "g" })).ErrorCode
-        );
-    }
-
     private static async Task<string?> ListedAsync(ShareScene scene) =>
         (await scene.Admin.AskAsync(new ListGroupsRequest())).Groups.Find(group => group.GroupId == scene.Group)
             is { } listed
             ? $"{listed.GroupType} {listed.ProtocolType} {listed.GroupState}"
             : null;
-
-    /// <summary>A broker whose cluster has the level of the last release.</summary>
-    private sealed class UpgradedBroker : TestBroker
-    {
-        protected override ImmutableSortedDictionary<string, short> Features =>
-            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ChangingNodes);
-    }
 }

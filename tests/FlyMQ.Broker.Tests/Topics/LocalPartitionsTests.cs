@@ -45,21 +45,6 @@ public sealed class LocalPartitionsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_replica_of_an_unchanged_topic_learns_that_the_upgrade_is_final()
-    {
-        await _metadata.ProposeAsync(new RegisterBroker(Guid.NewGuid(), 2, Guid.NewGuid(), [], null, StartFenced: false));
-        var topic = new NewTopic(Guid.NewGuid(), "orders", IsInternal: false, [[1, 2]], ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
-        await _metadata.ProposeAsync(new CreateTopics(Guid.NewGuid(), [topic]));
-        Assert.Null(await FailureOfAsync(topic.TopicId));
-        Assert.True(Assert.Single(_partitions.All).KeepsTransactions);
-
-        await _metadata.ProposeAsync(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.Latest));
-
-        Assert.Null(await FailureOfAsync(topic.TopicId));
-        Assert.False(Assert.Single(_partitions.All).KeepsTransactions);
-    }
-
-    [Fact]
     public async Task Topics_that_fail_later_do_not_put_off_the_retry_of_the_first()
     {
         var first = await CreateAsync("unlucky-first");

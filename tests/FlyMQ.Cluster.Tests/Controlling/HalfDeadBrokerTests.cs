@@ -9,6 +9,7 @@ public class HalfDeadBrokerTests : ControllerScene
 {
     public HalfDeadBrokerTests()
     {
+        Scene.Finalize();
         State.Voters = [1, 2, 3];
         Assert.Empty(Run(2000));
     }
@@ -42,7 +43,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_broker_whose_disk_hangs_is_demoted_and_then_fenced_and_returns_after_its_probation()
     {
-        Scene.Finalize();
         Hang(1);
 
         Assert.Equal(["4000 Demote 1. leader 2, isr [2 3]", "6500 Fence 1. leader 2, isr [2 3]"], Run(10_000));
@@ -53,20 +53,11 @@ public class HalfDeadBrokerTests : ControllerScene
         Assert.False(State.IsUnfit);
     }
 
-    [Fact]
-    public void Before_an_upgrade_is_finalised_such_a_broker_is_fenced_at_once()
-    {
-        Hang(2);
-
-        Assert.Equal(["4000 Fence 2. leader 1, isr [1 3]"], Run(10_000));
-    }
-
     [Theory]
     [InlineData(1, 2, 3)]
     [InlineData(2, 3)]
     public void Nobody_is_demoted_or_fenced_when_most_disks_hang(params int[] brokers)
     {
-        Scene.Finalize();
         Array.ForEach(brokers, Hang);
 
         Assert.Empty(Run(30_000));
@@ -76,7 +67,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_disk_that_is_slow_again_waits_twice_as_long()
     {
-        Scene.Finalize();
         List<string> transcript = [];
 
         for (var round = 0; round < 2; round++)
@@ -96,7 +86,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_leader_that_its_followers_cannot_reach_is_replaced_and_gets_nothing_back_meanwhile()
     {
-        Scene.Finalize();
         Beats[2] = Beats[3] = beat => beat with { Unreachable = [1] };
 
         Assert.Equal(["2000 ReplaceLeaders. leader 2, isr [2 3]"], Run(1000));
@@ -110,7 +99,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_follower_that_reaches_nobody_moves_no_leadership_to_itself_for_ever()
     {
-        Scene.Finalize();
         Beats[3] = beat => beat with { Unreachable = [1, 2] };
 
         Assert.Equal(["2000 ReplaceLeaders. leader 3, isr [2 3]"], Run(30_000));
@@ -119,7 +107,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_leader_that_cannot_open_its_log_gets_nothing_back_even_from_a_minimal_ISR()
     {
-        Scene.Finalize();
         Scene.Fence(3);
 
         Assert.Equal("leader 2, isr [2], eligible [1]", HandOver());
@@ -129,7 +116,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_leader_that_cannot_open_its_log_hands_over_to_an_earlier_replica_but_not_round_and_round()
     {
-        Scene.Finalize();
         Scene.Fence(1);
         Scene.Fence(2);
         Scene.Unfence(2);
@@ -143,7 +129,6 @@ public class HalfDeadBrokerTests : ControllerScene
     [Fact]
     public void A_demoted_broker_keeps_what_no_other_replica_can_take()
     {
-        Scene.Finalize();
         Scene.Fence(3);
 
         Assert.Equal("leader 2, isr [1 2]", Scene.Demote(1));

@@ -105,7 +105,7 @@ internal sealed class FetchLoops(BrokerProcess process)
                 Traffic.FetchAnswer
             );
             writer.ResetWrittenCount();
-            fetcher.Halvings = attempts.Halvings(process.Image);
+            fetcher.Halvings = attempts.Halvings;
             fetcher.WriteFetch(writer, process.BrokerEpoch);
             var (askedAtMs, silenceMs) = (
                 _world.NowMs,
@@ -135,7 +135,7 @@ internal sealed class FetchLoops(BrokerProcess process)
 
             var (appended, _, _) = process.Logs.Store.Progress;
             var mayGoOn = fetcher.Apply(answer);
-            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly(process.Image);
+            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly;
             // The fetcher's own wait would go on in the thread pool.
             var hasAppended = process.Logs.Store.Progress is var (now, _, _) && now > appended && !ReportsBeforeFlush;
             var flush = hasAppended ? process.Logs.Flushed(FlushWaitMs) : (Wait?)null;

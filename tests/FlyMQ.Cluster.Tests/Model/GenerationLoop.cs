@@ -46,7 +46,7 @@ internal sealed class GenerationLoop(BrokerProcess process)
     {
         try
         {
-            return upkeep.Begin(process.Image, process.BrokerEpoch);
+            return upkeep.Begin(process.BrokerEpoch);
         }
         catch (StorageFullException)
         {

@@ -219,7 +219,7 @@ internal sealed class HostedPartitions(BrokerProcess process)
     private void Assign(Partition partition, PartitionImage state)
     {
         var balancesLeaders = process.Cluster.Settings.Controller.BalancesLeaders;
-        var assignment = ReplicaAssignments.Of(process.Machine, process.Image, state, balancesLeaders);
+        var assignment = ReplicaAssignments.Of(process.Machine, state, balancesLeaders);
         _throttled.Configure(partition, _config!);
         partition.Mirror = ReplicaAssignments.MirrorMarkOf(_topic!, partition.Id.Partition);
         process.Mirroring?.OnChanged();

@@ -17,9 +17,6 @@ public enum PlantedFault
     /// <summary>A node says nothing of its unclean stop, so no logs are compared.</summary>
     UncleanStopUntold,
 
-    /// <summary>A node has cleaned past a marker and lets it go, although it still hands out its transaction.</summary>
-    CleanMeansNoRecords,
-
     /// <summary>A running node begins no generation, so a snapshot from before its cleaning passes for a crash.</summary>
     GenerationStandsStill,
 

@@ -34,7 +34,7 @@ internal sealed class RandomRun
     )
     {
         World = new World(seed, story);
-        var mayMove = tiers || fault is PlantedFault.None or PlantedFault.CleanMeansNoRecords;
+        var mayMove = tiers || fault == PlantedFault.None;
         _leastReplicas = seed % 2 == 1 && mayMove ? World.Any(1, 2, 3) : null;
         var usual = new ClusterSettings();
         var settings = usual with

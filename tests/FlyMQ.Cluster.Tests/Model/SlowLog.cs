@@ -51,7 +51,7 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
 
     public Offset CleanUpTo => log.CleanUpTo;
 
-    public bool IsPlain => log.IsPlain || KeepsTransactionsUnsaid;
+    public bool IsPlain => log.IsPlain;
 
     public Offset CleanGoal => log.CleanGoal;
 
@@ -71,13 +71,9 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
         set =>
             log.Listener =
                 value is null ? null
-                : KeepsTransactionsUnsaid ? new KeepingListener(value)
                 : process.Cluster.Settings.Fault == PlantedFault.CleansTieredLog ? new Tiering.CleaningListener(value)
                 : value;
     }
-
-    private bool KeepsTransactionsUnsaid =>
-        process.Cluster.Settings.Fault == PlantedFault.CleanMeansNoRecords && process.Machine == 1;
 
     public ValueTask TruncateAsync(Offset offset) =>
         Later(Happening.Truncation, $"cuts partition {Id.Partition} from {EndOffset} to {offset}", () =>
@@ -144,9 +140,7 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     public LogRead Read(Offset from, Offset upTo, int maxBytes, bool atLeastOneBatch) =>
         log.Read(from, upTo, Math.Min(maxBytes, process.Cluster.ReadBytes), atLeastOneBatch);
 
-    // A replica that heals would hide the planted fault.
-    public bool HasGapAfter(Offset offset) =>
-        process.Cluster.Settings.Fault != PlantedFault.CleanMeansNoRecords && log.HasGapAfter(offset);
+    public bool HasGapAfter(Offset offset) => log.HasGapAfter(offset);
 
     public Offset SkipEmptyBatches(Offset from, Offset upTo) => log.SkipEmptyBatches(from, upTo);
 

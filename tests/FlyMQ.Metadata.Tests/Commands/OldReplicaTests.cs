@@ -53,7 +53,7 @@ public sealed class OldReplicaTests
     }
 
     [Fact]
-    public void Below_level_35_an_old_folder_is_withdrawn_in_words_that_the_last_release_knows()
+    public void Only_a_folder_from_before_the_last_start_is_withdrawn()
     {
         var copy = new FolderGeneration(_some.Id(), 1);
         var later = copy.Next(default);
@@ -63,7 +63,6 @@ public sealed class OldReplicaTests
             IncarnationId = later.ToIncarnation(_some.Id()),
         };
 
-        Assert.Equal(ReplicaTrouble.Lost, copy.TroubleIn(Some.Apply(ClusterImage.Empty, start), 1));
         Assert.Equal(ReplicaTrouble.Old, copy.TroubleIn(Some.Apply(_image, start), 1));
         Assert.Null(later.TroubleIn(Some.Apply(_image, start), 1));
     }

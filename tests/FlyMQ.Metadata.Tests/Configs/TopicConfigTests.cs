@@ -61,17 +61,6 @@ public sealed class TopicConfigTests
         }
     }
 
-    [Fact]
-    public void Schema_checks_wait_until_every_leader_knows_them()
-    {
-        var finalized = ClusterImage.Empty with { Features = ClusterImage.Empty.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Latest) };
-        string[] keys = ["retention.ms", "confluent.key.schema.validation"];
-
-        Assert.StartsWith("confluent.key.schema.validation needs metadata.version 35", SchemaConfigs.Lacking(ClusterImage.Empty, keys));
-        Assert.Null(SchemaConfigs.Lacking(ClusterImage.Empty, keys[..1]));
-        Assert.Null(SchemaConfigs.Lacking(finalized, keys));
-    }
-
     [Theory]
     [InlineData("retention.ms", "-5", "Invalid value -5 for configuration retention.ms: Value must be at least -1")]
     [InlineData("retention.ms", "abc", "Invalid value abc for configuration retention.ms: Not a number of type LONG")]

@@ -25,9 +25,8 @@ public sealed class MultiplexedCallTests : IAsyncDisposable
     private readonly Dictionary<int, EndPoint> _nodes;
     private readonly SlowLink _link;
     private readonly SocketNodeNetwork _caller;
-    private readonly NodeConnectionPool _pool;
+    private readonly IMultiplexedConnection _connection;
     private SocketNodeNetwork _callee;
-    private short _level = MetadataVersions.ComparedLogs;
 
     public MultiplexedCallTests()
     {
@@ -39,23 +38,14 @@ public sealed class MultiplexedCallTests : IAsyncDisposable
             [2] = _link.Address,
             [3] = FreePort.Next(),
         };
-        var directory = new NodeDirectory(1, _nodes, TimeProvider.System)
-        {
-            Address = $"{own}",
-            Image = () =>
-                ClusterImage.Empty with
-                {
-                    Features = ClusterImage.Empty.Features.SetItem(MetadataVersions.Feature, _level),
-                },
-        };
-        _caller = new SocketNodeNetwork(1, _nodes, own, Tls, TimeProvider.System, _log, directory);
+        _caller = new SocketNodeNetwork(1, _nodes, own, Tls, TimeProvider.System, _log);
         _callee = StartCallee();
-        _pool = new NodeConnectionPool(_caller, nodeId: 2, connections: 2);
+        _connection = _caller.Multiplex(nodeId: 2);
     }
 
     public async ValueTask DisposeAsync()
     {
-        _pool.Dispose();
+        _connection.Dispose();
         await _caller.DisposeAsync();
         await _callee.DisposeAsync();
         await _link.DisposeAsync();
@@ -140,31 +130,11 @@ public sealed class MultiplexedCallTests : IAsyncDisposable
         await EchoAsync();
     }
 
-    [Fact]
-    public async Task Calls_are_multiplexed_only_from_the_level_that_all_nodes_read()
-    {
-        _level = MetadataVersions.ChangingNodes;
-        Task<byte[]>[] early = [AskAsync(Waits, [1]), AskAsync(Waits, [2])];
-        Assert.All(await ArrivalsAsync(2), peer => Assert.IsType<ServedConnection>(peer));
-
-        _level = MetadataVersions.ComparedLogs;
-
-        await EchoAsync();
-        _released.SetResult();
-        Assert.Equal(
-            [
-                [1],
-                [2],
-            ],
-            await Task.WhenAll(early)
-        );
-    }
-
     private static async Task<string> FailureAsync(Task call) =>
         (await Assert.ThrowsAsync<IOException>(() => call)).Message;
 
-    private Task<byte[]> AskAsync(NodeApi api, byte[] request, CancellationToken cancellation = default) =>
-        _pool.AskAsync(api, request, cancellation).WaitAsync(Patience, CancellationToken.None);
+    private async Task<byte[]> AskAsync(NodeApi api, byte[] request, CancellationToken cancellation = default) =>
+        (await _connection.AskAsync(api, request, cancellation).WaitAsync(Patience, CancellationToken.None)).ToArray();
 
     private async Task EchoAsync(int bytes = 10)
     {

@@ -26,24 +26,6 @@ public sealed class NodeConnectionPoolTests
     }
 
     [Fact]
-    public async Task An_answer_outlives_the_next_request_and_a_failure_frees_the_connection()
-    {
-        using var pool = new NodeConnectionPool(_network, nodeId: 2, connections: 1);
-
-        var first = await pool.AskAsync(NodeApi.AdminReport, new byte[] { 1 }, default);
-        await Assert.ThrowsAsync<IOException>(() => pool.AskAsync(NodeApi.AdminReport, default, default));
-        var second = await pool.AskAsync(NodeApi.AdminReport, new byte[] { 2 }, default);
-
-        Assert.Equal(
-            [
-                [1],
-                [2],
-            ],
-            new[] { first, second }
-        );
-    }
-
-    [Fact]
     public async Task A_connection_that_comes_back_to_a_disposed_pool_is_closed()
     {
         var pool = new NodeConnectionPool(_network, nodeId: 2, connections: 2);
@@ -68,24 +50,20 @@ public sealed class NodeConnectionPoolTests
             return Opened[^1];
         }
 
+        public IMultiplexedConnection Multiplex(int nodeId) => throw new NotSupportedException();
+
         public void Serve(NodeApi api, NodeHandler handler) => throw new NotSupportedException();
     }
 
     private sealed class Echo : INodeConnection
     {
-        private readonly byte[] _answer = new byte[1];
-
         public bool IsClosed { get; private set; }
 
         public ValueTask<ReadOnlyMemory<byte>> AskAsync(
             NodeApi api,
             ReadOnlyMemory<byte> request,
             CancellationToken cancellation
-        )
-        {
-            _answer[0] = request.IsEmpty ? throw new IOException("the request is lost") : request.Span[0];
-            return new(_answer);
-        }
+        ) => new(request);
 
         public void Dispose() => IsClosed = true;
     }

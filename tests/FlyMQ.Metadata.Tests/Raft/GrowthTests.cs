@@ -78,10 +78,8 @@ public sealed class GrowthTests : IAsyncDisposable
     public async Task An_observer_follows_and_proposes_through_snapshots_and_elections()
     {
         await _cluster.FormAsync();
-        await FoundAsync(1, MetadataVersions.FixedNodes);
+        await FoundAsync(1);
         await _cluster.StartAsync(4);
-        await WaitsForAsync(4, "needs metadata.version 34, and the cluster has 33");
-        await _cluster[1].ProposeAsync(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.ChangingNodes));
         await _cluster.BarrierAsync(4);
         await _cluster[4]
             .ProposeAsync(new RegisterBroker(Guid.NewGuid(), 4, Guid.NewGuid(), [], null, StartFenced: true));
@@ -168,12 +166,10 @@ public sealed class GrowthTests : IAsyncDisposable
     private Task WaitsForAsync(int node, string text) =>
         UntilAsync(() => _cluster[node].WaitsFor!.Contains(text, StringComparison.Ordinal));
 
-    private async Task FoundAsync(int node, short level = MetadataVersions.Latest)
+    private async Task FoundAsync(int node)
     {
-        var levels = ClusterFeatures.Levels.SetItem(MetadataVersions.Feature, level);
-        Assert.True(
-            (await _cluster[node].ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), levels))).IsOk
-        );
+        var founding = new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), ClusterFeatures.Levels);
+        Assert.True((await _cluster[node].ProposeAsync(founding)).IsOk);
     }
 
     private async Task RunAloneAsync(int node, params string[] keys)

@@ -97,6 +97,8 @@ internal sealed class MemoryNetwork
 
         public INodeConnection Connect(int nodeId) => new Connection(network, this, nodeId);
 
+        public IMultiplexedConnection Multiplex(int nodeId) => throw new NotSupportedException();
+
         public void Serve(NodeApi api, NodeHandler handler) => Handlers[api] = handler;
     }
 

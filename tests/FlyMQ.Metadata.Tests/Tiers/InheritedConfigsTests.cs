@@ -14,7 +14,7 @@ public sealed class InheritedConfigsTests
 
     public InheritedConfigsTests()
     {
-        Apply(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.Tiering));
+        Apply(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.ComparedLogs));
         Apply(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
         Apply(new CreateTopics(Guid.NewGuid(), [Tiered(TopicId, "orders")]));
         var upload = new TierChange(new(TopicId, 0), new(0), Topic.Pointers[0].Revision, Offset.Zero)

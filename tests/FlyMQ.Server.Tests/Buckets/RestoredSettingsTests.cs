@@ -193,7 +193,7 @@ public sealed class RestoredSettingsTests : IDisposable
             image = image with
             {
                 Tiers = image.Tiers! with { Inherited = null },
-                Features = image.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Tiering),
+                Features = image.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ComparedLogs),
             };
             _store.Objects[key] = CatalogFormat.Encode(id, image).ToArray();
         }

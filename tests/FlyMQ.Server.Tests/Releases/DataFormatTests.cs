@@ -48,11 +48,11 @@ public sealed class DataFormatTests : IDisposable
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task A_folder_of_format_3_is_marked_at_once_on_a_single_node_and_in_a_cluster_when_it_is_finalised(
+    public async Task A_folder_of_format_3_gets_the_current_one_at_once_on_a_single_node_and_in_a_cluster_when_it_is_finalised(
         bool isCluster
     )
     {
-        var levels = ClusterFeatures.Levels.SetItem(MetadataVersions.Feature, MetadataVersions.ChangingNodes);
+        var levels = ClusterFeatures.Levels.SetItem(MetadataVersions.Feature, MetadataVersions.LowestServed);
         await _quorum.ProposeAsync(new InitializeCluster(Guid.NewGuid(), Guid.NewGuid(), levels));
         var ids = $"cluster.id={_quorum.Image.ClusterIdText}\nnode.id=1\n{DirectoryId}";
         File.WriteAllText(Properties, $"version=3\n{ids}");
@@ -61,15 +61,6 @@ public sealed class DataFormatTests : IDisposable
         await identity.FoundAsync(_quorum, TestContext.Current.CancellationToken);
 
         Assert.False(identity.IsUpgraded);
-        Assert.StartsWith(
-            isCluster ? "version=3\n" : "version=5\n",
-            File.ReadAllText(Properties),
-            StringComparison.Ordinal
-        );
-        Assert.Equal(!isCluster, identity.TryMarkCurrent(_quorum.Image));
-
-        await _quorum.ProposeAsync(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.ComparedLogs));
-        Assert.True(identity.TryMarkCurrent(_quorum.Image));
         Assert.StartsWith($"version={(isCluster ? 4 : 5)}\n", File.ReadAllText(Properties), StringComparison.Ordinal);
 
         await _quorum.ProposeAsync(new FinalizeMetadataVersion(Guid.NewGuid(), MetadataVersions.Latest));

@@ -25,6 +25,11 @@ public sealed class ReleaseTests
     [Theory, MemberData(nameof(Clusters)), Trait("long", "releases")]
     public Task The_folders_of_a_released_cluster_open_whole(string archive) => CheckAsync(archive);
 
+    [Theory, InlineData("6035b765/cluster-clean.tar.xz"), InlineData("6035b765/cluster-killed.tar.xz")]
+    [Trait("long", "releases")]
+    public Task Two_voters_of_an_old_cluster_raise_its_level_and_serve_and_the_third_follows(string archive) =>
+        CheckAsync(archive, "late");
+
     [Theory, MemberData(nameof(Folders)), Trait("long", "releases")]
     public Task A_single_node_of_a_release_grows_into_three_as_the_manual_says(string archive) =>
         CheckAsync(archive, "grow");

@@ -40,37 +40,23 @@ public sealed class MarkerRemovalTests
     }
 
     [Theory, InlineData(0), InlineData(2)]
-    public void Commit_markers_stay_while_any_replica_may_be_of_an_earlier_release(int earlier)
+    public void Commit_markers_stay_until_a_log_that_an_earlier_release_has_cleaned_is_plain(int earlier)
     {
-        All[earlier].KeepsTransactions = true;
         CommitOnAll();
+        var old = All[earlier];
+        var cleaner = ((PartitionLog)old.Log.Log).State.Cleaner;
+        cleaner.Progress = cleaner.Progress with { CleanUpTo = new Offset(3), IsPlain = false };
 
-        Assert.All(CleanForDays(All), log => Assert.Equal("x=1 Commit y=0 z=0", log));
-        Assert.True(Entry.HeadersOf(All[earlier].Log.Log)[0].IsTransactional);
+        Assert.All(CleanForDays([.. All.Except([old])]), log => Assert.Equal("x=1 Commit y=0 z=0", log));
+        Assert.True(Entry.HeadersOf(old.Log.Log)[0].IsTransactional);
 
-        All[earlier].KeepsTransactions = false;
-        All[earlier].Log.Store.CheckpointOnce();
-        All[earlier].Restart();
-        Replica.Elect(leader: 1, epoch: 3, All);
         Assert.All(CleanForDays(All), log => Assert.Equal("x=1 y=0 z=0", log));
+        Assert.False(Entry.HeadersOf(old.Log.Log)[0].IsTransactional);
     }
 
-    [Fact]
-    public void Tombstones_go_beside_an_earlier_release_and_no_message_has_a_new_flag()
+    [Theory, InlineData(3), InlineData(1)]
+    public void A_replica_with_a_transaction_whose_marker_is_gone_heals(int leader)
     {
-        Array.ForEach(All, replica => replica.KeepsTransactions = true);
-        CommitOnAll();
-        _a.Produce("x");
-        Roll();
-
-        Assert.All(CleanForDays(All), log => Assert.Equal("Commit y=0 z=0 z=0", log));
-        Assert.DoesNotContain(All, replica => replica.HasMetPlainFlag);
-    }
-
-    [Theory, InlineData(3, false), InlineData(3, true), InlineData(1, false)]
-    public void A_replica_with_a_transaction_whose_marker_is_gone_heals(int leader, bool keepsTransactions)
-    {
-        _c.KeepsTransactions = keepsTransactions;
         CopyWithoutMarker(leader, inSync: [3]);
         Assert.Equal(0, _c.Partition.View.LastStableOffset.Value);
 

@@ -28,9 +28,6 @@ internal sealed class Replica
 
     public Partition Partition { get; private set; } = null!;
 
-    /// <summary>This replica's image is below metadata.version 35. It counts from the next assignment on.</summary>
-    public bool KeepsTransactions { get; set; }
-
     public LeaderEpoch UncleanEpoch { get; set; } = new(int.MaxValue);
 
     /// <summary>This replica is new or has lost records. It counts from the next assignment on.</summary>
@@ -38,9 +35,6 @@ internal sealed class Replica
 
     /// <summary>A leader has had the incomplete log deleted.</summary>
     public bool IsDiscarded { get; private set; }
-
-    /// <summary>A fetch of this replica, or its answer, had a flag that 6035b765 does not know.</summary>
-    public bool HasMetPlainFlag { get; private set; }
 
     public static void Elect(int leader, int epoch, params Replica[] inSync)
     {
@@ -55,7 +49,6 @@ internal sealed class Replica
         (_epoch, _connection) = (new LeaderEpoch(epoch), null);
         var assignment = new ReplicaAssignment(_id, leader, _epoch, epoch, [1, 2, 3], [.. inSync], [])
         {
-            KeepsTransactions = KeepsTransactions,
             UncleanEpoch = UncleanEpoch,
             IsIncomplete = IsIncomplete,
         };
@@ -105,16 +98,13 @@ internal sealed class Replica
             _connection = (leader, new ReplicaSession(_id, partitions, () => { }));
         }
 
+        Confirm();
+        leader.Confirm();
         var (request, answer) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         _fetcher.WriteFetch(request, _brokerEpoch);
         var session = _connection.Value.Session;
         var isDue = !session.Begin(request.WrittenSpan, answer) || session.Collect(answer, mayJoin);
         meanwhile?.Invoke();
-        HasMetPlainFlag |=
-            (
-                request.WrittenCount > ReplicaFetchHead.Size
-                && ReplicaPosition.Read(request.WrittenSpan[ReplicaFetchHead.Size..]).IsPlain
-            ) || (answer.WrittenCount > 0 && ReplicaAnswer.Read(answer.WrittenSpan).IsPlain);
         _fetcher.Apply(answer.WrittenMemory);
         return isDue;
     }
@@ -156,6 +146,15 @@ internal sealed class Replica
         );
         _fetcher = new ReplicaFetcher(Log.Store, (_, _) => Discard());
         _brokerEpoch++;
+    }
+
+    // As the next generation of a node's folder does.
+    private void Confirm()
+    {
+        if (ConfirmedLog.NextOf(Partition) is { } log)
+        {
+            Partition.Confirm(log);
+        }
     }
 
     private void Discard()

@@ -7,13 +7,10 @@ namespace FlyMQ.Verification.Tests;
 [Trait("needs", "processes")]
 public sealed class GrowthTests
 {
-    /// <summary>The last commit with metadata.version 33: one node or three, and replicas that stay where they are.</summary>
-    private const string Earlier = "c3efbf23e632c810305fb54f9ca002f09509870e";
-
     /// <summary>The last release, 0.2.0, which has metadata.version 35.</summary>
     private const string Release = "84008379971d95b2482d2bb67c3e830dd6fe9c3f";
 
-    private const string RaisedFromEarlier = "raised from 33 to 36";
+    private const string Raised = "raised from 35 to 36";
 
     [Fact]
     [Trait("long", "growth")]
@@ -33,26 +30,17 @@ public sealed class GrowthTests
             // Until the upgrade is final, the release reads all that this commit has written, also after those deaths.
             await RollAsync(user, node: 1, release);
             await RollAsync(user, node: 1, BrokerBinary.Path);
-            await user.RunAsync(1, "finalize --yes", "raised from 35 to 36");
+            await user.RunAsync(1, "finalize --yes", Raised);
             await KillEachAsync(user);
+            await MoveToNewNodeAsync(user, from: 3, to: 4);
         });
     }
 
-    /// <summary>
-    /// It takes two clusters. The earlier commit cannot grow, and a single node's topics get copies only after the
-    /// upgrade is final. So no cluster that began as one node can be upgraded from it without a pause.
-    /// </summary>
     [Fact]
     [Trait("long", "growth")]
     public async Task A_cluster_grows_shrinks_and_is_upgraded_and_its_clients_lose_nothing_and_see_no_error()
     {
-        var earlier = await EarlierBuild.OfAsync(Earlier);
-        await UnderLoadAsync(earlier, beginsAlone: false, async user =>
-        {
-            await UpgradeAsync(user, earlier);
-            await MoveToNewNodeAsync(user, from: 3, to: 4);
-        });
-        await UnderLoadAsync(earlier, beginsAlone: true, async user =>
+        await UnderLoadAsync(await EarlierBuild.OfAsync(Release), beginsAlone: true, async user =>
         {
             await GrowToThreeAsync(user);
             await GrowToFiveWithKillsDuringTheMovesAsync(user);
@@ -66,7 +54,7 @@ public sealed class GrowthTests
         user.StartNew(2, 3);
         await user.RestartAsync(1, BrokerBinary.Path, mayPause: true);
         await user.SettleAsync();
-        await user.RunAsync(2, "finalize --yes", RaisedFromEarlier);
+        await user.RunAsync(2, "finalize --yes", Raised);
         await user.RunAsync(2, "can-stop 1", "last_copy", code: 1);
         await user.Load.WithSteadyTopicsAsync(() =>
             user.RunAsync(3, "balance --replicas 3 --yes", "All moves are complete")
@@ -156,22 +144,6 @@ public sealed class GrowthTests
             $"a cluster without node {node}",
             string.Join(',', left)
         );
-    }
-
-    private static async Task UpgradeAsync(Operator user, string earlier)
-    {
-        // The earlier commit has no can-stop. Its rule is to wait until all replicas are in sync, as they are now.
-        await user.RestartAsync(1, BrokerBinary.Path);
-        await user.SettleAsync();
-        await RollAsync(user, node: 2, BrokerBinary.Path);
-        await user.RunAsync(1, "finalize --yes", "Node 3 is down, or runs an earlier release", code: 2);
-        await user.RunAsync(1, "balance --yes", "needs metadata.version 34", code: 2);
-
-        // Until the upgrade is final, the earlier commit reads all that this one writes.
-        await RollAsync(user, node: 2, earlier);
-        await RollAsync(user, node: 3, BrokerBinary.Path);
-        await RollAsync(user, node: 2, BrokerBinary.Path);
-        await user.RunAsync(1, "finalize --yes", RaisedFromEarlier);
     }
 
     // One of them is the controller. So nodes of each build get to lead the quorum and partitions, and to catch up.

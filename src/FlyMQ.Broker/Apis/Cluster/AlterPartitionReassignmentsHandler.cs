@@ -37,15 +37,10 @@ internal sealed class AlterPartitionReassignmentsHandler(
     {
         if (!context.IsAllowed(AclOperation.Alter, Resource.Cluster))
         {
-            return Refused(request, ErrorCode.ClusterAuthorizationFailed, message: null);
+            return Refused(request, ErrorCode.ClusterAuthorizationFailed);
         }
 
         var image = metadata.Image;
-        if (MetadataVersions.Lacking(image, MetadataVersions.ChangingNodes, "Moving replicas") is { } lacking)
-        {
-            return Refused(request, ErrorCode.UnsupportedVersion, lacking);
-        }
-
         var response = AnswerOf(request, ErrorCode.RequestTimedOut);
         using var deadline = new RequestDeadline(context, request.TimeoutMs);
         try
@@ -108,12 +103,11 @@ internal sealed class AlterPartitionReassignmentsHandler(
     // The Java client looks for the partitions even when the whole request is refused.
     private static AlterPartitionReassignmentsResponse Refused(
         AlterPartitionReassignmentsRequest request,
-        ErrorCode error,
-        string? message
+        ErrorCode error
     )
     {
         var response = AnswerOf(request, error);
-        (response.ErrorCode, response.ErrorMessage) = (error, message);
+        response.ErrorCode = error;
         return response;
     }
 

@@ -81,17 +81,6 @@ internal sealed class UpdateFeaturesHandler(
         }
 
         var raise = request.FeatureUpdates.FindLast(update => update.Feature == MetadataVersions.Feature);
-        if (
-            Math.Max(raise?.MaxVersionLevel ?? 0, MetadataVersions.Of(image)) < MetadataVersions.ConsumerGroups
-            && request.FeatureUpdates.Find(update =>
-                update is { Feature: ClusterFeatures.Groups or ClusterFeatures.Shares, MaxVersionLevel: > 0 }
-            )
-                is { } early
-        )
-        {
-            return Refusal(early, $"It comes with {MetadataVersions.Feature} {MetadataVersions.ConsumerGroups}.");
-        }
-
         if (raise is null || raise.MaxVersionLevel == MetadataVersions.Of(image))
         {
             return CommandResult.Ok;

@@ -238,7 +238,6 @@ internal sealed class ConfigAlteration(IMetadataQuorum metadata, AuditedChanges 
         subscriptions = subscriptions.Max(then);
         var changed = change.Entries.Select(e => e.Key).ToHashSet(StringComparer.Ordinal);
         var problem = table.Problem(after.Where(kv => changed.Contains(kv.Key)))
-            ?? SchemaConfigs.Lacking(image, after.Keys.Where(changed.Contains))
             ?? ShareConfigs.Lacking(image, after.Where(kv => changed.Contains(kv.Key)))
             ?? (resource.Type == ConfigResourceType.Broker ? TieringConfigs.ProblemOfBackup(image, resource, after, HasBucket) : null)
             ?? GroupConfigs.LimitProblem(resource.Type, after, changed, key => configs.BrokerInt(image, key))

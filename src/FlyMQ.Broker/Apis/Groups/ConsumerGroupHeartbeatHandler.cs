@@ -37,7 +37,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator groups, IMe
             Basis = new PatternBasis(groups.Topics.VersionOf(metadata.Image), context.AccessControl.Version),
             User = context.AccessControl.Version is null ? "" : RememberedUser.Of(context.Client).ToString(),
         };
-        if (Refusal(beat, metadata.Image, context) is { } refusal)
+        if (Refusal(beat, context) is { } refusal)
         {
             return refusal;
         }
@@ -93,17 +93,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator groups, IMe
         return ([.. image.Topics.Keys], image.Version);
     }
 
-    private ConsumerGroupHeartbeatResponse? Refusal(MemberHeartbeat beat, ClusterImage image, RequestContext context)
+    private ConsumerGroupHeartbeatResponse? Refusal(MemberHeartbeat beat, RequestContext context)
     {
         var request = beat.Request;
         if (!context.IsAllowed(AclOperation.Read, Resource.Group(request.GroupId)))
         {
             return Refused(ErrorCode.GroupAuthorizationFailed);
-        }
-
-        if (MetadataVersions.Lacking(image, MetadataVersions.ConsumerGroups, "group.protocol=consumer") is { } lacking)
-        {
-            return Refused(ErrorCode.UnsupportedVersion, lacking);
         }
 
         if (

@@ -32,15 +32,6 @@ internal sealed class AlterShareGroupOffsetsHandler(GroupCoordinator groups, Sha
             return new AlterShareGroupOffsetsResponse { ErrorCode = ErrorCode.GroupAuthorizationFailed };
         }
 
-        if (ShareServices.Lacking(sharing.Parts.Metadata.Image) is { } lacking)
-        {
-            return new AlterShareGroupOffsetsResponse
-            {
-                ErrorCode = ErrorCode.UnsupportedVersion,
-                ErrorMessage = lacking,
-            };
-        }
-
         Dictionary<TopicIdPartition, long> starts = [];
         var topics = request.Topics.ConvertAll(topic => Check(topic, starts, context));
 

@@ -44,7 +44,6 @@ internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator groups, IMetad
     private ShareGroupHeartbeatResponse? RefusalOf(ShareHeartbeat beat, RequestContext context) =>
         !context.IsAllowed(AclOperation.Read, Resource.Group(beat.Request.GroupId))
             ? Refused(ErrorCode.GroupAuthorizationFailed)
-        : ShareServices.Lacking(metadata.Image) is { } lacking ? Refused(ErrorCode.UnsupportedVersion, lacking)
         : beat.Request.SubscribedTopicNames?.Count(name =>
             !context.IsAllowed(AclOperation.Describe, Resource.Topic(name))
         ) > 0

@@ -150,7 +150,7 @@ internal sealed class CreateTopicsHandler(
         // If the request sets a configuration key more than once, the last value is used, as in Kafka.
         var given = Enumerable.Reverse(topic.Configs).DistinctBy(c => c.Name, StringComparer.Ordinal).Reverse()
             .Select(c => KeyValuePair.Create(c.Name, TopicConfigs.Table.Canonical(c.Name, c.Value!))).ToList();
-        if ((TopicConfigs.Table.Problem(given) ?? SchemaConfigs.Lacking(image, given.Select(c => c.Key))) is { } invalid)
+        if (TopicConfigs.Table.Problem(given) is { } invalid)
         {
             return Refuse(ErrorCode.InvalidConfig, invalid);
         }

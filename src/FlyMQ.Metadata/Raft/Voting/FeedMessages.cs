@@ -35,7 +35,7 @@ internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>The size of the image of which this is a piece. Release 6035b765 sends 0, with the whole image.</summary>
+    /// <summary>The size of the image of which this is a piece.</summary>
     public int TotalBytes { get; init; }
 
     /// <returns>The whole image.</returns>

@@ -10,27 +10,14 @@ namespace FlyMQ.Metadata.Raft.Voting;
 /// </summary>
 internal sealed class ImagePieces(LogApplier applier)
 {
-    /// <summary>The largest image that a node of release 6035b765 can copy. It takes only one piece.</summary>
-    public const int MaxWholeBytes = 128 << 20;
-
     public const int PieceBytes = 4 << 20;
 
     private readonly ConcurrentDictionary<int, Copy> _copies = new();
 
-    /// <param name="asked">Its index is the number of a piece, from 1. With 0 it asks for the whole image.</param>
-    /// <exception cref="QuorumRefusedException">The node has to begin again, or cannot take the image.</exception>
+    /// <param name="asked">Its index is the number of a piece, from 1.</param>
+    /// <exception cref="QuorumRefusedException">The node has to begin again.</exception>
     public ImageAnswer Answer(INodePeer peer, Question asked)
     {
-        if (asked.Index == 0)
-        {
-            var whole = Encode();
-            return whole.Bytes.Length <= MaxWholeBytes
-                ? whole
-                : throw new QuorumRefusedException(
-                    $"its metadata has {whole.Bytes.Length} bytes, and the asking node's release copies at most {MaxWholeBytes}"
-                );
-        }
-
         var copy = asked.Index == 1 ? Begin(peer) : _copies.GetValueOrDefault(peer.NodeId);
         var offset = (asked.Index - 1) * PieceBytes;
         if (copy is null || offset < 0 || offset >= copy.Image.Bytes.Length)
@@ -47,12 +34,6 @@ internal sealed class ImagePieces(LogApplier applier)
         return new(copy.Image.Last, rest[..Math.Min(rest.Length, PieceBytes)]) { TotalBytes = copy.Image.Bytes.Length };
     }
 
-    private ImageAnswer Encode()
-    {
-        var (position, image) = applier.Applied;
-        return new(position, ImageCodec.Encode(image));
-    }
-
     private Copy Begin(INodePeer peer)
     {
         if (_copies.TryGetValue(peer.NodeId, out var abandoned))
@@ -60,7 +41,8 @@ internal sealed class ImagePieces(LogApplier applier)
             End(peer.NodeId, abandoned);
         }
 
-        var copy = _copies[peer.NodeId] = new Copy(Encode());
+        var (position, image) = applier.Applied;
+        var copy = _copies[peer.NodeId] = new Copy(new(position, ImageCodec.Encode(image)));
         copy.Closing = peer.Closed.Register(() => End(peer.NodeId, copy));
         return copy;
     }

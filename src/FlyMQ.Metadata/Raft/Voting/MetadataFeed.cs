@@ -29,11 +29,6 @@ internal sealed class MetadataFeed(VoterParts parts, RaftEngine engine)
             throw new QuorumRefusedException("it has not joined the quorum yet");
         }
 
-        if (MetadataVersions.Lacking(parts.Applier.Image, MetadataVersions.ChangingNodes, "An observer") is { } lack)
-        {
-            throw new QuorumRefusedException(lack);
-        }
-
         // A follower answers at once, and the observer turns to the leader.
         if (engine.LeaderId == parts.Options.NodeId)
         {

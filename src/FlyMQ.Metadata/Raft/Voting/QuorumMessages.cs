@@ -28,7 +28,7 @@ internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, b
     /// <summary>The node has never seen an election, nor belonged to a cluster.</summary>
     public bool IsNew => Term == 0 && ClusterId == Guid.Empty;
 
-    /// <summary>The nodes that have called this one, and from where. An earlier release does not say.</summary>
+    /// <summary>The nodes that have called this one, and from where.</summary>
     public IReadOnlyList<(int NodeId, string Address)>? Callers { get; init; }
 
     /// <summary>The end of the node's log. It is sent only with <see cref="Callers"/>.</summary>

@@ -57,7 +57,7 @@ internal sealed class Reachability(VoterParts parts)
                 .AskAsync<Question, StandingAnswer>(NodeApi.Standing, new Question(), timeout, default)
                 .ConfigureAwait(false);
             _calls[node] = (0, answer.IsVoter);
-            parts.Directory.Confirm(answer.Callers);
+            parts.Directory.Confirm(answer.Callers ?? []);
         }
         catch (IOException)
         {
