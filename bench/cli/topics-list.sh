@@ -10,8 +10,8 @@ rounds=${1:-11}
 topics=${2:-100}
 flymq=${FLYMQ_BINARY:-dist/flymq}
 cli=${FLYMQ_CLI:-dist/flymq-cli}
-run_class=${KAFKA_PEER:-../shared/peers/kafka}/run-class.sh
-[ -x "$run_class" ] || { echo "There is no $run_class. Name Kafka's folder in KAFKA_PEER." >&2; exit 2; }
+run_class=eng/kafka/run-class.sh
+"$run_class" --version > /dev/null
 [ -x "$flymq" ] && [ -x "$cli" ] || ./publish.sh --unordered
 
 work=$(mktemp -d)

@@ -53,10 +53,10 @@ public class Compaction {
         }
     }
 
-    void start(String binary, String peer) throws IOException {
+    void start(String binary, String scripts) throws IOException {
         String data = folder.resolve("data").toString();
         ProcessBuilder command = kind.equals("kafka")
-            ? new ProcessBuilder(peer + "/broker.sh", data, "" + port, "log.cleaner.backoff.ms=100")
+            ? new ProcessBuilder(scripts + "/broker.sh", data, "" + port, "log.cleaner.backoff.ms=100")
             : new ProcessBuilder(binary, "--data_dir=" + data, "--listeners=clients=127.0.0.1:" + port,
                 "--observability.metrics.listen=127.0.0.1:" + (port + 1), "--health.listen=127.0.0.1:0",
                 "--admin.listen=127.0.0.1:0", "--storage.cleaner_backoff_ms=100");

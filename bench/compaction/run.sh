@@ -10,4 +10,4 @@ binary=${FLYMQ_BINARY:-$root/dist/flymq}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 java -XX:+UseSerialGC -Dlog4j2.level=OFF -cp "$peer/libs/*" -Xlog:disable \
-  "$root/bench/compaction/Compaction.java" "$binary" "$peer" "$folder" "${1:-2048}" "${2:-1000000}" "${3:-flymq,kafka}"
+  "$root/bench/compaction/Compaction.java" "$binary" "$root/eng/kafka" "$folder" "${1:-2048}" "${2:-1000000}" "${3:-flymq,kafka}"

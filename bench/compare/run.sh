@@ -5,7 +5,7 @@
 #   bench/compare/run.sh --check         shows in a few minutes that all of it works
 #   bench/compare/run.sh --cluster       three nodes of each, which share all cores with the load
 #   bench/compare/run.sh --help          cells, brokers, builds, rounds
-# Needs two cores, and for Kafka Java and ../shared/peers/kafka (or KAFKA_PEER).
+# Needs two cores, and for Kafka Java and KAFKA_PEER (CONTRIBUTING.md).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 if [[ ! " $* " =~ \ (--binary|--help|-h|--list)[\ =] ]] && { [ ! -x dist/flymq ] || [ -n "$(find src -name '*.cs' -newer dist/flymq -not -path '*/obj/*' -print -quit)" ]; }; then ./publish.sh >&2; fi

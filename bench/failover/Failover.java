@@ -13,16 +13,16 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public class Failover {
     static final String TOPIC = "failover";
 
-    final String kind, binary, peer;
+    final String kind, binary, scripts;
     final Path folder;
     final int[] ports = new int[3];
     final Process[] nodes = new Process[3];
     final String secret = UUID.randomUUID() + "" + UUID.randomUUID();
 
-    Failover(String kind, String binary, String peer, Path folder) {
+    Failover(String kind, String binary, String scripts, Path folder) {
         this.kind = kind;
         this.binary = binary;
-        this.peer = peer;
+        this.scripts = scripts;
         this.folder = folder;
     }
 
@@ -101,7 +101,7 @@ public class Failover {
         String data = folder.resolve("node-" + i).toString();
         String voters = "1@127.0.0.1:" + (ports[0] + 1) + ",2@127.0.0.1:" + (ports[1] + 1) + ",3@127.0.0.1:" + (ports[2] + 1);
         ProcessBuilder command = kind.equals("kafka")
-            ? new ProcessBuilder(peer + "/broker.sh", data, "" + ports[i], "node.id=" + (i + 1),
+            ? new ProcessBuilder(scripts + "/broker.sh", data, "" + ports[i], "node.id=" + (i + 1),
                 "controller.quorum.voters=" + voters, "min.insync.replicas=2")
             : new ProcessBuilder(binary, "--node.id=" + (i + 1), "--data_dir=" + data,
                 "--listeners=clients=127.0.0.1:" + ports[i], "--cluster.nodes=" + voters.replace('@', '='),

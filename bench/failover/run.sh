@@ -10,4 +10,4 @@ binary=${FLYMQ_BINARY:-$root/dist/flymq}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.level=OFF -cp "$peer/libs/*" -Xlog:disable \
-  "$root/bench/failover/Failover.java" "$binary" "$peer" "$folder" "${1:-3}" "${2:-flymq,kafka}"
+  "$root/bench/failover/Failover.java" "$binary" "$root/eng/kafka" "$folder" "${1:-3}" "${2:-flymq,kafka}"

@@ -24,12 +24,12 @@ public class Queues {
     final Admin admin;
     int groups;
 
-    Queues(String kind, String binary, String peer, Path folder, int port) throws IOException {
+    Queues(String kind, String binary, String scripts, Path folder, int port) throws IOException {
         bootstrap = "127.0.0.1:" + port;
         String data = folder.resolve(kind).toString();
         List<String> command = new ArrayList<>(List.of("taskset", "-c", "0"));
         command.addAll(kind.startsWith("kafka")
-            ? List.of(peer + "/broker.sh", data, "" + port)
+            ? List.of(scripts + "/broker.sh", data, "" + port)
             : List.of(binary, "--data_dir=" + data, "--listeners=clients=" + bootstrap, "--metadata.listen=127.0.0.1:" + (port + 1),
                 "--health.listen=127.0.0.1:0", "--observability.metrics.listen=127.0.0.1:0", "--admin.listen=127.0.0.1:0", "--schemas.listen=127.0.0.1:0"));
         command.addAll(switch (kind) {

@@ -12,4 +12,4 @@ binary=${FLYMQ_BINARY:-$root/dist/flymq}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 taskset -c 1 java -XX:+UseSerialGC -Dlog4j2.level=OFF -cp "$peer/libs/*" -Xlog:disable \
-  "$root/bench/queues/Queues.java" "$binary" "$peer" "$folder" "${1:-8}" "${2:-3}" "${3:-flymq,flymq-interval,kafka,kafka-flush}" "${4:-4000000}"
+  "$root/bench/queues/Queues.java" "$binary" "$root/eng/kafka" "$folder" "${1:-8}" "${2:-3}" "${3:-flymq,flymq-interval,kafka,kafka-flush}" "${4:-4000000}"

@@ -28,7 +28,7 @@ public class Transactions {
     int runs;
 
     /** Each node takes two ports, the first of them for clients. */
-    Transactions(String kind, int nodes, String binary, String peer, Path folder, int port) throws Exception {
+    Transactions(String kind, int nodes, String binary, String scripts, Path folder, int port) throws Exception {
         this.kind = kind;
         this.nodes = nodes;
         bootstrap = "127.0.0.1:" + port;
@@ -40,7 +40,7 @@ public class Transactions {
             int own = port + 2 * id - 2;
             List<String> command = new ArrayList<>(List.of("taskset", "-c", "0"));
             command.addAll(kind.startsWith("kafka")
-                ? List.of(peer + "/broker.sh", data, "" + own)
+                ? List.of(scripts + "/broker.sh", data, "" + own)
                 : List.of(binary, "--data_dir=" + data, "--listeners=clients=127.0.0.1:" + own, "--metadata.listen=127.0.0.1:" + (own + 1),
                     "--health.listen=127.0.0.1:0", "--observability.metrics.listen=127.0.0.1:0", "--admin.listen=127.0.0.1:0"));
             if (nodes > 1) {

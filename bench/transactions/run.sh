@@ -22,5 +22,5 @@ binary=${FLYMQ_BINARY:-$root/dist/flymq}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 taskset -c 1 java -XX:+UseSerialGC -Dlog4j2.level=OFF -cp "$peer/libs/*" -Xlog:disable \
-  "$root/bench/transactions/Transactions.java" "$binary" "$peer" "$folder" "${1:-10}" "${2:-3}" "${3:-flymq,flymq-interval,kafka,kafka-flush}" \
+  "$root/bench/transactions/Transactions.java" "$binary" "$root/eng/kafka" "$folder" "${1:-10}" "${2:-3}" "${3:-flymq,flymq-interval,kafka,kafka-flush}" \
   "$nodes" "$count"

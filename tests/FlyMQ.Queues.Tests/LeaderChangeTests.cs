@@ -60,7 +60,7 @@ public sealed class LeaderChangeTests
     [Trait("long", "queues")]
     public async Task A_consumer_follows_Kafka_when_a_leader_is_killed()
     {
-        Assert.SkipUnless(KafkaProcess.IsInstalled, "Apache Kafka is not installed");
+        Installed.RequireKafka();
         var first = FreePorts.Take(6);
         int PortOf(int id) => first + (2 * (id - 1));
         int[] ids = [1, 2, 3];

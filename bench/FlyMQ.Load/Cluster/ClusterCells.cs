@@ -11,8 +11,7 @@ internal static class ClusterCells
     // A batch each 5 ms is the default linger of Kafka's producer.
     public static readonly Settings Paced = Cells.Sustained with { BatchesPerSecond = 200, BatchRecords = 50 };
 
-    /// <param name="peer">The folder of Apache Kafka.</param>
-    public static IReadOnlyList<Cell> All(string peer) =>
+    public static IReadOnlyList<Cell> All =>
         [
             new ClusterRateCell("rate", "10,000 records/s, end to end", Paced),
             new ClusterProduceCell(
@@ -40,8 +39,7 @@ internal static class ClusterCells
                 Large with
                 {
                     Partitions = 12,
-                },
-                peer
+                }
             ),
             new CatchUpCell("catch-up", "an empty replica catches up", Large with { Partitions = 12 }),
         ];

@@ -6,8 +6,7 @@ using FlyMQ.Load.Compare;
 namespace FlyMQ.Load.Cluster;
 
 /// <summary>Kafka's own load tool. The first two thirds of its records warm up the client and the brokers' TLS.</summary>
-/// <param name="peer">The folder of Apache Kafka.</param>
-internal sealed partial class ProducerPerformanceCell(string name, string title, Settings load, string peer)
+internal sealed partial class ProducerPerformanceCell(string name, string title, Settings load)
     : ClusterCell(name, title, load)
 {
     private const int RecordsForEachSecond = 250_000;
@@ -40,7 +39,7 @@ internal sealed partial class ProducerPerformanceCell(string name, string title,
             $"ssl.truststore.location={cluster.CertificateFile}",
         ];
         using var java = Process.Start(
-            new ProcessStartInfo(Path.Combine(peer, "run-class.sh"), arguments) { RedirectStandardOutput = true }
+            new ProcessStartInfo(BrokerKind.RunClass, arguments) { RedirectStandardOutput = true }
         )!;
         try
         {

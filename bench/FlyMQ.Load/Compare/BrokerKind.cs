@@ -11,6 +11,9 @@ internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<s
     /// <summary>FlyMQ's metrics listen this far after its first port.</summary>
     public const int MetricsPortOffset = 3;
 
+    /// <summary>The script that runs a class of Apache Kafka, from the root of the checkout.</summary>
+    public const string RunClass = "eng/kafka/run-class.sh";
+
     /// <summary>In a cluster, its topics get <c>flush.messages=1</c>. So both kinds of Kafka can share three warm nodes.</summary>
     public bool FlushesTopics { get; init; }
 
@@ -22,8 +25,8 @@ internal sealed record BrokerKind(string Name, Func<string, int, IReadOnlyList<s
 
     /// <summary>Apache Kafka at its defaults, except for what <paramref name="configuration"/> changes and for one thing: it deletes the files of a deleted topic at once,
     /// not a minute later in the middle of another measurement.</summary>
-    public static BrokerKind Apache(string name, string peer, params string[] configuration) => new(name, (folder, port) =>
-        [Path.Combine(peer, "broker.sh"), folder, port.ToString(CultureInfo.InvariantCulture), "log.segment.delete.delay.ms=500", "log.initial.task.delay.ms=1000", .. configuration]);
+    public static BrokerKind Apache(string name, params string[] configuration) => new(name, (folder, port) =>
+        ["eng/kafka/broker.sh", folder, port.ToString(CultureInfo.InvariantCulture), "log.segment.delete.delay.ms=500", "log.initial.task.delay.ms=1000", .. configuration]);
 
     private static string Address(string name, int port) => string.Create(CultureInfo.InvariantCulture, $"{name}127.0.0.1:{port}");
 }

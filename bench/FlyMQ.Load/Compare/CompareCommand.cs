@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using FlyMQ.Load.Cluster;
@@ -14,7 +15,6 @@ internal static class CompareCommand
     public static Command Create()
     {
         var binaries = new Option<string[]>("--binary") { DefaultValueFactory = _ => ["flymq=dist/flymq"], Description = "A build of FlyMQ, as PATH or NAME=PATH. Several can be compared" };
-        var peer = new Option<string>("--kafka") { DefaultValueFactory = _ => Environment.GetEnvironmentVariable("KAFKA_PEER") ?? "../shared/peers/kafka", Description = "The folder that has Kafka's broker.sh" };
         var brokers = new Option<string>("--brokers") { Description = "Names, with commas between them: those of --binary, kafka, and kafka-flush, which flushes each message" };
         var pattern = new Option<string>("--cells") { Description = "Measures only the cells whose name has a match of this regular expression; --list names them" };
         var rounds = new Option<int?>("--rounds") { Description = "How often each cell is measured (5)" };
@@ -28,11 +28,11 @@ internal static class CompareCommand
         var list = new Option<bool>("--list") { Description = "Names the cells and measures nothing" };
         var cluster = new Option<bool>("--cluster") { Description = "The cells with three nodes of each broker, 3 rounds of 3 s. Writes a chart beside the JSON" };
         var limit = new Option<int?>("--limit-seconds") { Description = "Leaves out the runs that do not fit this time" };
-        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, peer, brokers, pattern, rounds, seconds, minute, quick, check, cold, retention, json, list, cluster, limit };
+        var command = new Command("compare", "Measures brokers side by side and prints a table in Markdown") { binaries, brokers, pattern, rounds, seconds, minute, quick, check, cold, retention, json, list, cluster, limit };
         command.SetAction(parsed =>
         {
             var isCluster = parsed.GetValue(cluster);
-            var all = isCluster ? ClusterCells.All(parsed.GetValue(peer)!) : Cells.All;
+            var all = isCluster ? ClusterCells.All : Cells.All;
             if (parsed.GetValue(list))
             {
                 all.ToList().ForEach(c => Console.WriteLine($"{c.Name,-20} {c.Title}{(c.Quick ? "" : " (not with --quick)")}"));
@@ -49,8 +49,7 @@ internal static class CompareCommand
             string[] ownRetention = retentionBytes is null ? [] : ["--storage.retention_check_interval_ms", "1000"];
             string[] kafkaRetention = retentionBytes is null ? [] : ["log.retention.check.interval.ms=1000"];
             List<BrokerKind> builds = [.. parsed.GetValue(binaries)!.Select(text => Build(text, ownRetention))];
-            var kafka = parsed.GetValue(peer)!;
-            List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafka, kafkaRetention), BrokerKind.Apache("kafka-flush", kafka, [.. kafkaRetention, "log.flush.interval.messages=1"])];
+            List<BrokerKind> kafkas = [BrokerKind.Apache("kafka", kafkaRetention), BrokerKind.Apache("kafka-flush", [.. kafkaRetention, "log.flush.interval.messages=1"])];
             kafkas[1] = isCluster ? kafkas[0] with { Name = kafkas[1].Name, FlushesTopics = true } : kafkas[1];
             List<BrokerKind> known = [.. builds, .. kafkas];
             var chosen = parsed.GetValue(brokers)?.Split(',') ?? [.. known.Take(builds.Count + (isCheck ? 0 : isQuick ? 1 : 2)).Select(b => b.Name)];
@@ -63,6 +62,11 @@ internal static class CompareCommand
             if (compared.Find(b => !File.Exists(b.Command("", 0)[0])) is { } absent)
             {
                 return Fail($"{absent.Name}: there is no {absent.Command("", 0)[0]}. --brokers chooses others.");
+            }
+
+            if (compared.Exists(b => !b.IsFlyMQ) && Process.RunAndCaptureText(BrokerKind.RunClass, ["-version"]) is { ExitStatus.ExitCode: not 0 } java)
+            {
+                return Fail($"{java.StandardError.Trim()} --brokers chooses others.");
             }
 
             var cells = all.Where(c => parsed.GetValue(pattern) is { } wanted ? Regex.IsMatch(c.Name, wanted) : !isQuick || c.Quick).ToList();

@@ -33,7 +33,7 @@ public sealed class ToolProcess : IAsyncDisposable
     /// <summary>For the tools that end their JVM themselves.</summary>
     internal static async Task<ToolRun> RunAloneAsync(string tool, params string[] arguments)
     {
-        var script = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
+        var script = Installed.KafkaScript("run-class.sh");
         var run = await ProgramRun.OfAsync(script, [tool, .. arguments], limit: Limit);
         return new ToolRun(run.ExitCode, run.Output, run.Error);
     }

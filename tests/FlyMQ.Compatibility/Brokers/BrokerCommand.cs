@@ -25,7 +25,7 @@ internal static class BrokerCommand
             ["observability.metrics.listen"] = $"127.0.0.1:{broker.MetricsPort}",
             ["admin.listen"] = $"127.0.0.1:{broker.AdminPort}",
             ["schemas.listen"] = $"127.0.0.1:{broker.SchemaPort}",
-            // The same value as in the peer's start script: the first members of a group do not wait for more.
+            // The same value as in eng/kafka/broker.sh: the first members of a group do not wait for more.
             ["groups.initial_rebalance_delay_ms"] = "0",
         };
         foreach (var (key, value) in settings.FlyMQ.Concat(settings.Flags?.Invoke(broker.Port) ?? new Dictionary<string, string>()))
@@ -38,7 +38,7 @@ internal static class BrokerCommand
 
     private static IEnumerable<string> Kafka(BrokerProcess broker, BrokerSettings settings) =>
     [
-        Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "broker.sh"), broker.DataFolder, $"{broker.Port}",
+        Installed.KafkaScript("broker.sh"), broker.DataFolder, $"{broker.Port}",
         .. settings.Kafka.Select(line => $"{line.Key}={line.Value}"),
     ];
 }

@@ -1,7 +1,7 @@
 namespace FlyMQ.Compatibility.Brokers;
 
 /// <summary>
-/// The paths of the programs that the suite runs: <c>FLYMQ_COMPAT_TARGET</c> (<c>flymq</c>, <c>kafka</c>), <c>FLYMQ_BINARY</c>, <c>KAFKA_PEER</c>.
+/// The paths of the programs that the suite runs: <c>FLYMQ_COMPAT_TARGET</c> (<c>flymq</c>, <c>kafka</c>), <c>FLYMQ_BINARY</c>.
 /// </summary>
 internal static class SuiteEnvironment
 {
@@ -18,16 +18,7 @@ internal static class SuiteEnvironment
         ? path
         : Path.Combine(RepositoryRoot, "src/FlyMQ.Server/bin/Release/net11.0/flymq");
 
-    /// <summary>The folder of Apache Kafka's jars and start scripts, or null where this machine has none.</summary>
-    public static string? KafkaPeer { get; } = FindPeer();
-
     public static bool IsKafka => Target == BrokerTarget.ApacheKafka;
-
-    public static string RequireKafkaPeer()
-    {
-        Assert.SkipWhen(KafkaPeer is null, "Apache Kafka's libraries are not there: set KAFKA_PEER, or lay them at ../shared/peers/kafka");
-        return KafkaPeer!;
-    }
 
     /// <summary>Tests of what FlyMQ promises and Apache Kafka does not.</summary>
     public static void OnlyFlyMQ() => Assert.SkipWhen(IsKafka, "FlyMQ's own promise; not checked against Apache Kafka");
@@ -45,15 +36,5 @@ internal static class SuiteEnvironment
         }
 
         throw new InvalidOperationException("FlyMQ.slnx is in no folder above the test binary");
-    }
-
-    private static string? FindPeer()
-    {
-        var configured = Environment.GetEnvironmentVariable("KAFKA_PEER");
-        // A git worktree lies one level deeper than a clone; both find the folder beside the repository.
-        string[] candidates = configured is { Length: > 0 }
-            ? [configured]
-            : [Path.Combine(RepositoryRoot, "../shared/peers/kafka"), Path.Combine(RepositoryRoot, "../../shared/peers/kafka")];
-        return candidates.Select(Path.GetFullPath).FirstOrDefault(path => File.Exists(Path.Combine(path, "run-class.sh")));
     }
 }

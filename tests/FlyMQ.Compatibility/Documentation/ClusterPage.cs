@@ -9,7 +9,7 @@ public sealed class ClusterPage
     [Fact]
     public Task Every_command_for_several_machines_does_what_the_page_says()
     {
-        SuiteEnvironment.RequireKafkaPeer();
+        Installed.RequireKafka();
         return PrivateMachine.RunAsync(
             "cluster",
             ["docs/cluster.md"],

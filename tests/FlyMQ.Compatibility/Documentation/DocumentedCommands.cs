@@ -125,7 +125,7 @@ public sealed class DocumentedCommands
         Require(["kcat", "curl", "jq", "openssl", "java"]);
         var blocks = ShellBlocks.Of(await TextOfAsync("docs/migrate.md"));
         // The script runs the blocks in their order, each between its own preparations and checks.
-        await RunAsync([$"export KAFKA_PEER='{SuiteEnvironment.RequireKafkaPeer()}'\nsource '{SuiteEnvironment.HelperPath("mirror/migrate.sh")}'"], async folder =>
+        await RunAsync([$"export KAFKA_PEER='{Installed.RequireKafka()}'\nsource '{SuiteEnvironment.HelperPath("mirror/migrate.sh")}'"], async folder =>
         {
             await AddKafkaScriptsAsync(folder);
             await Task.WhenAll(blocks.Select((block, i) => File.WriteAllTextAsync(Path.Combine(folder, $"block-{i + 1}"), $"{block}\n")));
@@ -134,11 +134,11 @@ public sealed class DocumentedCommands
 
     private static async Task AddKafkaScriptsAsync(string folder)
     {
-        var runClass = Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh");
+        var runClass = Installed.KafkaScript("run-class.sh");
         foreach (var (name, tool) in KafkaScripts)
         {
             var script = Path.Combine(folder, name);
-            await File.WriteAllTextAsync(script, $"#!/bin/sh\nexec '{runClass}' {tool} \"$@\"\n");
+            await File.WriteAllTextAsync(script, $"#!/bin/sh\nKAFKA_PEER='{Installed.Kafka}' exec '{runClass}' {tool} \"$@\"\n");
             File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
     }

@@ -73,7 +73,7 @@ public sealed class InstalledPackages
     [Fact]
     public Task Each_example_client_reads_what_it_has_written()
     {
-        SuiteEnvironment.RequireKafkaPeer();
+        Installed.RequireKafka();
         KafkaJsHelper.Require();
         KafkaPythonHelper.Require();
         return PrivateMachine.RunAsync("clients", "javac");

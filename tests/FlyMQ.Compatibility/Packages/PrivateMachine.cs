@@ -73,7 +73,7 @@ internal static class PrivateMachine
                 {
                     ["CHECKOUT"] = SuiteEnvironment.RepositoryRoot,
                     ["PACKAGES_DIR"] = await pack(folder),
-                    ["KAFKA_PEER"] = SuiteEnvironment.KafkaPeer ?? "",
+                    ["KAFKA_PEER"] = Installed.Kafka ?? "",
                     ["KAFKAJS"] = SuiteEnvironment.HelperPath("kafkajs/node_modules"),
                 }
             );

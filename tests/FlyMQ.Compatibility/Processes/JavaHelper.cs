@@ -9,7 +9,7 @@ internal static class JavaHelper
 
     public static void Require()
     {
-        SuiteEnvironment.RequireKafkaPeer();
+        Installed.RequireKafka();
         Programs.Require("java");
         Programs.Require("javac");
         Assert.SkipWhen(Compiled.Value.Problem is not null, Compiled.Value.Problem ?? "");
@@ -48,7 +48,7 @@ internal static class JavaHelper
         $"-Djava.io.tmpdir={scratch}",
         "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto",
         $"-Dlog4j2.configurationFile={SuiteEnvironment.HelperPath("java/log4j2.properties")}",
-        "-cp", $"{Compiled.Value.Classes}:{SuiteEnvironment.KafkaPeer}/libs/*", type,
+        "-cp", $"{Compiled.Value.Classes}:{Installed.Kafka}/libs/*", type,
     ];
 
     private static (string? Classes, string? Problem) Compile()
@@ -57,7 +57,7 @@ internal static class JavaHelper
         Directory.CreateDirectory(classes);
         string[] arguments =
         [
-            "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-encoding", "UTF-8", "-nowarn", "-d", classes, "-cp", $"{SuiteEnvironment.KafkaPeer}/libs/*",
+            "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-encoding", "UTF-8", "-nowarn", "-d", classes, "-cp", $"{Installed.Kafka}/libs/*",
             .. Directory.GetFiles(SuiteEnvironment.HelperPath("java"), "*.java", SearchOption.AllDirectories),
         ];
         var run = ProgramRun.OfAsync("javac", arguments, limit: TimeSpan.FromMinutes(2)).GetAwaiter().GetResult();

@@ -89,7 +89,7 @@ public sealed class EveryLogin(EncryptedBroker broker, ToolProcess tools) : ICla
             // Only a JVM that was started with the file's name reads a token from it.
             await File.WriteAllTextAsync(token, SecretOf(way), TestContext.Current.CancellationToken);
             (await ProgramRun.OfAsync(
-                Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh"), [Tool.Topics, .. create],
+                Installed.KafkaScript("run-class.sh"), [Tool.Topics, .. create],
                 environment: new Dictionary<string, string> { ["KAFKA_OPTS"] = $"-Djava.io.tmpdir={broker.Process.Folder} -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:{token}" })).Succeeded();
         }
         else

@@ -65,7 +65,7 @@ public sealed class TokenLogins(TokenLogins.Issuer issuer) : IClassFixture<Token
             """,
             TestContext.Current.CancellationToken);
         var run = await ProgramRun.OfAsync(
-            Path.Combine(SuiteEnvironment.RequireKafkaPeer(), "run-class.sh"),
+            Installed.KafkaScript("run-class.sh"),
             [Tool.Topics, "--bootstrap-server", issuer.Guarded, "--command-config", file + ".properties", "--list"],
             environment: new Dictionary<string, string> { ["KAFKA_OPTS"] = $"-Djava.io.tmpdir={issuer.Folder} -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:{file}" });
         Assert.True(run.ExitCode == 0 == isRight, run.Output + run.Error);

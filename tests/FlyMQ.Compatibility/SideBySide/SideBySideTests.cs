@@ -37,9 +37,9 @@ public sealed class SideBySideTests
         await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
         {
             Target = target,
-            // Apache Kafka starts three JVMs, one after another.
+            // Apache Kafka starts two JVMs, one after another.
             StartLimit = TimeSpan.FromMinutes(4),
-            // As the peer's start script has it.
+            // As eng/kafka/broker.sh has it.
             FlyMQ = new Dictionary<string, string>
             {
                 ["node.id"] = "1", ["logging.level"] = "warning", ["offsets.topic_replication_factor"] = "1",

@@ -30,12 +30,10 @@ public sealed class TopicConfigTests
     }
 
     [Fact]
+    [Trait("long", "kafka")]
     public void Every_key_of_Kafka_is_there_with_its_type_and_default()
     {
-        var folder = Path.Combine(Path.GetDirectoryName(TopicConfigDocs.Path)!, "..", "..", "shared", "reference");
-        var named = Environment.GetEnvironmentVariable("KAFKA_CONFIGS");
-        Assert.SkipWhen(named is null && !Directory.Exists(folder), "Kafka's list of keys is not here: set KAFKA_CONFIGS, or lay it at ../shared/reference/kafka-configs.tsv");
-        var rows = File.ReadAllLines(named ?? Path.Combine(folder, "kafka-configs.tsv")).Skip(1).Select(line => line.Split('\t')).ToList();
+        var rows = Installed.KafkaTable("configs");
         Assert.Contains(rows, row => row is ["topic", "retention.ms", ..]);
 
         foreach (var row in rows)

@@ -23,13 +23,11 @@ internal sealed record FieldLayout(
 
     public bool IsStruct => Type == "struct" && !IsList;
 
-    /// <summary>One version of the field, as text that two layouts can be compared by.</summary>
-    public string Describe(short version, bool withIgnorable)
+    /// <summary>One version of the field, without its name and nested fields, as text that two layouts can be compared by.</summary>
+    public string Describe(short version)
     {
-        var text = $"{Name} {(IsList ? "[]" : "")}{Type}{(IsNullableIn(version) ? "?" : "")}";
-        text += Type == "struct" ? MessageLayout.Describe(Fields, version, withIgnorable) : "";
+        var text = $"{(IsList ? "[]" : "")}{Type}{(IsNullableIn(version) ? "?" : "")}";
         text += Default.Length > 0 ? $" = {Default}" : "";
-        text += Tag is { } tag ? string.Create(CultureInfo.InvariantCulture, $" tag {tag}") : "";
-        return text + (withIgnorable && Ignorable ? " ignorable" : "");
+        return text + (Tag is { } tag ? string.Create(CultureInfo.InvariantCulture, $" tag {tag}") : "");
     }
 }

@@ -11,9 +11,10 @@ internal sealed record MessageLayout(string Name, short Min, short Max, short Fl
 
     public bool IsRequest => Name.EndsWith("Request", StringComparison.Ordinal);
 
-    public string Describe(short version) =>
-        $"{Name} v{version}{(IsFlexible(version) ? " flexible" : "")} {Describe(Fields, version, withIgnorable: IsRequest)}";
+    /// <summary>The fields of a version that Kafka knows, nested ones too, each with a path such as <c>FetchRequest.Topics.TopicId</c>.</summary>
+    public IEnumerable<(string Path, FieldLayout Field)> FieldsIn(short version) => Flatten(Name, Fields, version);
 
-    public static string Describe(IEnumerable<FieldLayout> fields, short version, bool withIgnorable) =>
-        "{ " + string.Join("; ", fields.Where(f => f.IsIn(version) && f.Tag is null or < FirstOwnTag).Select(f => f.Describe(version, withIgnorable))) + " }";
+    private static IEnumerable<(string Path, FieldLayout Field)> Flatten(string parent, IEnumerable<FieldLayout> fields, short version) =>
+        fields.Where(f => f.IsIn(version) && f.Tag is null or < FirstOwnTag)
+            .SelectMany(f => Flatten($"{parent}.{f.Name}", f.Fields, version).Prepend(($"{parent}.{f.Name}", f)));
 }

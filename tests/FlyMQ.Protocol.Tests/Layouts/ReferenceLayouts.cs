@@ -1,34 +1,26 @@
 using System.Globalization;
+using System.IO.Compression;
 using System.Text.Json;
 
 namespace FlyMQ.Protocol.Tests.Layouts;
 
-/// <summary>
-/// Reads layouts from Kafka's own descriptions, where they are: the folder named by FLYMQ_REFERENCE, or <c>shared/reference</c> beside
-/// the repository or above it.
-/// </summary>
+/// <summary>Reads layouts from the descriptions in Apache Kafka's jars.</summary>
 internal static class ReferenceLayouts
 {
+    private const string ClientsJar = "kafka-clients";
     private static readonly JsonDocumentOptions WithComments = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
-    public static string? Folder { get; } = FindFolder();
-
-    public static string RequireFolder()
+    public static short ApiKeyOf(string message, string jar = ClientsJar)
     {
-        Assert.SkipUnless(Folder is not null, "Kafka's field lists are not here: set FLYMQ_REFERENCE to the folder that holds kafka-messages/");
-        return Folder!;
+        using var document = Read(jar, message);
+        return document.RootElement.GetProperty("apiKey").GetInt16();
     }
 
-    /// <summary>Null when there is no description of that name.</summary>
-    public static MessageLayout? Find(string message)
+    /// <param name="message">Kafka's name of the message or record.</param>
+    /// <param name="jar">The name of the jar, without its version.</param>
+    public static MessageLayout Of(string message, string jar = ClientsJar)
     {
-        var file = Path.Combine(RequireFolder(), "kafka-messages", message + ".json");
-        if (!File.Exists(file))
-        {
-            return null;
-        }
-
-        using var document = JsonDocument.Parse(File.ReadAllText(file), WithComments);
+        using var document = Read(jar, message);
         var root = document.RootElement;
         var valid = Range(root.GetProperty("validVersions").GetString()!, short.MaxValue)!.Value;
         var flexible = Range(root.GetProperty("flexibleVersions").GetString()!, valid.To);
@@ -38,6 +30,17 @@ internal static class ReferenceLayouts
         var unstable = root.TryGetProperty("latestVersionUnstable", out var latest) && latest.GetBoolean();
         return new MessageLayout(
             message, valid.From, valid.To, flexible?.From ?? short.MaxValue, unstable, Fields(root.GetProperty("fields"), structs, valid));
+    }
+
+    private static JsonDocument Read(string jar, string message)
+    {
+        var jars = Directory.GetFiles(Path.Combine(Installed.RequireKafka(), "libs"), $"{jar}-*.jar");
+        // A version follows the name. "kafka-group-coordinator-api" is another jar.
+        using var archive = ZipFile.OpenRead(jars.Single(path => char.IsDigit(Path.GetFileName(path)[jar.Length + 1])));
+        var entry = archive.GetEntry($"common/message/{message}.json");
+        Assert.True(entry is not null, $"{jar} does not describe {message}");
+        using var json = entry.Open();
+        return JsonDocument.Parse(json, WithComments);
     }
 
     private static List<FieldLayout> Fields(JsonElement fields, Dictionary<string, JsonElement> structs, (short From, short To) valid) =>
@@ -51,9 +54,10 @@ internal static class ReferenceLayouts
         var isStruct = char.IsUpper(value[0]);
         var range = Range(field.GetProperty("versions").GetString()!, valid.To)!.Value;
         var nullable = field.TryGetProperty("nullableVersions", out var n) ? Range(n.GetString()!, valid.To) : null;
+        // Some fields were nullable only in versions that Kafka has withdrawn.
+        nullable = nullable?.To < valid.From ? null : nullable;
         int? tag = field.TryGetProperty("tag", out var t) ? t.GetInt32() : null;
         var nested = !isStruct ? [] : Fields(field.TryGetProperty("fields", out var own) ? own : structs[value], structs, valid);
-        var inAllVersions = range.From <= valid.From && range.To >= valid.To;
         return new FieldLayout(
             // A few of Kafka's fields begin with a small letter. Our properties never do.
             field.GetProperty("name").GetString() is [var first, .. var rest] ? char.ToUpperInvariant(first) + rest : "",
@@ -64,7 +68,7 @@ internal static class ReferenceLayouts
             nullable is { } since ? since.From : null,
             tag,
             Default(field, isNullable: nullable is not null),
-            !inAllVersions && field.TryGetProperty("ignorable", out var i) && Truth(i),
+            field.TryGetProperty("ignorable", out var i) && Truth(i),
             nested);
     }
 
@@ -78,8 +82,6 @@ internal static class ReferenceLayouts
             "null" when !isNullable => "",
             "True" => "true",
             _ when text.StartsWith("0x", StringComparison.Ordinal) => Convert.ToInt64(text, 16).ToString(CultureInfo.InvariantCulture),
-            // An empty ByteBuffer, printed.
-            _ when text.StartsWith("java.nio", StringComparison.Ordinal) => "",
             _ => text,
         };
     }
@@ -103,23 +105,4 @@ internal static class ReferenceLayouts
     }
 
     private static short Parse(string text) => short.Parse(text, CultureInfo.InvariantCulture);
-
-    private static string? FindFolder()
-    {
-        if (Environment.GetEnvironmentVariable("FLYMQ_REFERENCE") is { Length: > 0 } named)
-        {
-            return named;
-        }
-
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            var candidate = Path.Combine(folder.FullName, "shared", "reference");
-            if (Directory.Exists(Path.Combine(candidate, "kafka-messages")))
-            {
-                return candidate;
-            }
-        }
-
-        return null;
-    }
 }

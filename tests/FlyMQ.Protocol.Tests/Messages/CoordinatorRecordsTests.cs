@@ -1,70 +1,38 @@
-using System.Globalization;
-using System.Text;
 using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Protocol.Tests.Layouts;
 
 namespace FlyMQ.Protocol.Tests.Messages;
 
-/// <summary>The records of <c>__consumer_offsets</c> against Kafka's list of them; skipped where that is not at hand.</summary>
+/// <summary>The records of <c>__consumer_offsets</c> against Apache Kafka's jars.</summary>
 public sealed class CoordinatorRecordsTests
 {
+    private const string Jar = "kafka-group-coordinator";
+
+    // Kafka calls the first number of a key its type, and FlyMQ its version.
     [Theory]
-    [InlineData(nameof(OffsetCommitKey), 0, "LegacyOffsetCommitKey key=0 v0")]
-    [InlineData(nameof(OffsetCommitKey), 1, "OffsetCommitKey key=1 v0")]
-    [InlineData(nameof(GroupMetadataKey), 2, "GroupMetadataKey key=2 v0")]
-    [InlineData(nameof(OffsetCommitValue), 0, "OffsetCommitValue key=1 v0")]
-    [InlineData(nameof(OffsetCommitValue), 1, "OffsetCommitValue key=1 v1")]
-    [InlineData(nameof(OffsetCommitValue), 2, "OffsetCommitValue key=1 v2")]
-    [InlineData(nameof(OffsetCommitValue), 3, "OffsetCommitValue key=1 v3")]
-    [InlineData(nameof(OffsetCommitValue), 4, "OffsetCommitValue key=1 v4")]
-    [InlineData(nameof(GroupMetadataValue), 0, "GroupMetadataValue key=2 v0")]
-    [InlineData(nameof(GroupMetadataValue), 1, "GroupMetadataValue key=2 v1")]
-    [InlineData(nameof(GroupMetadataValue), 2, "GroupMetadataValue key=2 v2")]
-    [InlineData(nameof(GroupMetadataValue), 3, "GroupMetadataValue key=2 v3")]
-    [InlineData(nameof(GroupMetadataValue), 4, "GroupMetadataValue key=2 v4")]
-    public void A_record_is_laid_out_as_Kafkas(string name, short version, string line)
+    [InlineData(nameof(OffsetCommitKey), 0, "LegacyOffsetCommitKey")]
+    [InlineData(nameof(OffsetCommitKey), 1, "OffsetCommitKey")]
+    [InlineData(nameof(GroupMetadataKey), 2, "GroupMetadataKey")]
+    public void A_key_is_laid_out_as_Kafkas(string name, short type, string kafkaName)
     {
-        var layout = MessageCodec.All[name].Layout;
-        var expected = File.ReadLines(Path.Combine(ReferenceLayouts.RequireFolder(), "kafka-records.txt"))
-            .Single(l => l.StartsWith(line + ":", StringComparison.Ordinal))[(line.Length + 2)..];
-
-        Assert.Equal(expected, Fields(layout, layout.Fields, version));
+        Assert.Equal(ReferenceLayouts.ApiKeyOf(kafkaName, Jar), type);
+        Assert.Equal(Shape(ReferenceLayouts.Of(kafkaName, Jar), 0), Shape(MessageCodec.All[name].Layout, type));
     }
 
-    private static string Fields(MessageLayout layout, IReadOnlyList<FieldLayout> fields, short version)
+    [Theory]
+    [InlineData(nameof(OffsetCommitValue))]
+    [InlineData(nameof(GroupMetadataValue))]
+    public void A_value_is_laid_out_as_Kafkas_in_every_version(string name)
     {
-        var parts = fields.Where(f => f.IsIn(version) && f.Tag is null).Select(f => Field(layout, f, version)).ToList();
-        if (layout.IsFlexible(version))
-        {
-            var tagged = fields.Where(f => f.IsIn(version) && f.Tag < MessageLayout.FirstOwnTag)
-                .Select(f => string.Create(CultureInfo.InvariantCulture, $"{f.Tag}: {Field(layout, f, version)}"));
-            parts.Add($"tagged({string.Join(", ", tagged)})");
-        }
+        var (expected, declared) = (ReferenceLayouts.Of(name, Jar), MessageCodec.All[name].Layout);
 
-        return string.Join("; ", parts);
+        Assert.Equal(expected.Versions, declared.Versions);
+        Assert.All(expected.Versions, version => Assert.Equal(Shape(expected, version), Shape(declared, version)));
     }
 
-    private static string Field(MessageLayout layout, FieldLayout field, short version)
-    {
-        var type = field.Type is "string" or "bytes"
-            ? (layout.IsFlexible(version) ? "compact_" : "") + (field.IsNullableIn(version) ? "nullable_" : "") + field.Type
-            : field.Type == "struct" ? $"{{{Fields(layout, field.Fields, version)}}}" : field.Type;
-        return $"{SnakeCase(field.Name)} {(field.IsList ? $"[{type}]" : type)}";
-    }
-
-    private static string SnakeCase(string name)
-    {
-        var text = new StringBuilder();
-        foreach (var c in name)
-        {
-            if (char.IsUpper(c) && text.Length > 0)
-            {
-                text.Append('_');
-            }
-
-            text.Append(char.ToLowerInvariant(c));
-        }
-
-        return text.ToString();
-    }
+    private static IEnumerable<string> Shape(MessageLayout layout, short version) =>
+        layout
+            .FieldsIn(version)
+            .Select(f => $"{f.Path[layout.Name.Length..]} {(f.Field with { Default = "" }).Describe(version)}")
+            .Append(layout.IsFlexible(version) ? "flexible" : "fixed");
 }

@@ -19,7 +19,7 @@ public sealed class KafkaBroker : TestBroker
 
     protected override async Task StartAsync()
     {
-        Assert.SkipUnless(KafkaProcess.IsInstalled, "Apache Kafka is not installed");
+        Installed.RequireKafka();
         var port = FreePorts.Take(4);
         (Plain, Mutual, Guarded) = ($"127.0.0.1:{port}", $"127.0.0.1:{port + 2}", $"127.0.0.1:{port + 3}");
         var store = $"{Certificates.BrokerFile}.store";

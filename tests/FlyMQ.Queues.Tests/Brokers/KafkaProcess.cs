@@ -1,24 +1,16 @@
 using System.Diagnostics;
-using FlyMQ.Server.Tests;
 
 namespace FlyMQ.Queues.Tests.Brokers;
 
-/// <summary>A node of Apache Kafka, from the folder that CONTRIBUTING.md describes, with a temporary folder.</summary>
+/// <summary>A node of Apache Kafka with a temporary folder.</summary>
 internal sealed class KafkaProcess(int port, params string[] settings) : IAsyncDisposable
 {
-    private static readonly string Script = Path.Combine(
-        Environment.GetEnvironmentVariable("KAFKA_PEER") ?? Path.Combine(Repository.Root, "../shared/peers/kafka"),
-        "broker.sh"
-    );
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("flymq-kafka-");
     private Process? _process;
 
-    public static bool IsInstalled => File.Exists(Script);
-
     public void Start()
     {
-        var start = new ProcessStartInfo(Script, [_folder.FullName, $"{port}", .. settings])
+        var start = new ProcessStartInfo(Installed.KafkaScript("broker.sh"), [_folder.FullName, $"{port}", .. settings])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

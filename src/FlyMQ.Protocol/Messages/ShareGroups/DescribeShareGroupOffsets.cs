@@ -61,7 +61,7 @@ public sealed partial class DescribeShareGroupOffsetsResponse
         public int LeaderEpoch { get; set; }
 
         [Since(1)]
-        public long Lag { get; set; }
+        public long Lag { get; set; } = -1;
 
         public ErrorCode ErrorCode { get; set; }
 

@@ -2,6 +2,7 @@
 # The surroundings of docs/migrate.md. DocumentedCommands runs this in a network of its own, with the page's blocks in $TMPDIR.
 [ $$ = 1 ] || { echo "Only DocumentedCommands may run this." >&2; exit 2; }
 export PATH=$PWD/src/FlyMQ.Cli/bin/Release/net11.0:$PATH KAFKA_HEAP='-Xmx384m -XX:TieredStopAtLevel=1'
+kafka_node=$PWD/eng/kafka/broker.sh
 cd "$TMPDIR" || exit
 echo "127.0.0.1 localhost kafka $HOSTNAME" > hosts
 mount --bind hosts /etc/hosts
@@ -29,7 +30,7 @@ openssl req -x509 -nodes -days 2 -newkey rsa:2048 -subj /CN=kafka -addext subjec
 cat kafka.key kafka.pem > kafka-store.pem
 keytool -importcert -noprompt -file kafka.pem -keystore truststore.jks -storepass changeit
 listeners=PLAINTEXT://kafka:19092,SASL_SSL://kafka:19093
-"$KAFKA_PEER/broker.sh" kafka 19092 listeners=$listeners,CONTROLLER://127.0.0.1:19099 advertised.listeners=$listeners \
+"$kafka_node" kafka 19092 listeners=$listeners,CONTROLLER://127.0.0.1:19099 advertised.listeners=$listeners \
   controller.quorum.voters=1@127.0.0.1:19099 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL \
   ssl.keystore.type=PEM ssl.keystore.location=kafka-store.pem sasl.enabled.mechanisms=SCRAM-SHA-512 \
   'listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;' \

@@ -3,10 +3,10 @@ set -euo pipefail
 source /opt/test/prelude.sh
 { set +x; } 2> /dev/null
 export PATH=/srv/dist/FlyMQ.Server/bin/Release/net11.0:/srv/dist/FlyMQ.Cli/bin/Release/net11.0:$PATH
-export JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1
+export JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 KAFKA_PEER=/opt/kafka
 for tool in metadata-quorum:MetadataQuorumCommand reassign-partitions:reassign.ReassignPartitionsCommand \
   leader-election:LeaderElectionCommand cluster:ClusterTool; do
-  printf '#!/bin/sh\nexec /opt/kafka/run-class.sh org.apache.kafka.tools.%s "$@"\n' "${tool#*:}" > "/usr/bin/kafka-${tool%:*}.sh"
+  printf '#!/bin/sh\nexec /opt/test/kafka/run-class.sh org.apache.kafka.tools.%s "$@"\n' "${tool#*:}" > "/usr/bin/kafka-${tool%:*}.sh"
 done
 chmod +x /usr/bin/kafka-*.sh
 mkdir -p /var/lib/flymq

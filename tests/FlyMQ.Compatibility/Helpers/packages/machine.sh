@@ -25,6 +25,7 @@ mount -t proc none root/proc
 for device in null zero random urandom; do touch root/dev/$device && mount --bind /dev/$device root/dev/$device; done
 ln -s /proc/self/fd root/dev/fd
 cp -r "$(dirname "$0")" root/opt/test
+cp -r "$CHECKOUT/eng/kafka" root/opt/test/
 cp -r blocks root/opt/
 cp -r "$CHECKOUT"/{deploy,examples,Containerfile,Directory.*} root/srv/
 [ "$1" != clone ] || git clone --quiet --depth 1 "file://$CHECKOUT" root/srv/clone
