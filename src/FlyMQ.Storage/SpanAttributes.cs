@@ -1,6 +1,6 @@
 namespace FlyMQ.Storage;
 
-/// <summary>The attributes of spans, in the words of the observability guide. Here because storage is the lowest layer that is traced; the layers above use them too.</summary>
+/// <summary>The attributes of spans, as docs/tracing.md names them. Here because storage is the lowest layer that is traced; the layers above use them too.</summary>
 public static class SpanAttributes
 {
     /// <summary>The topic's name, a string.</summary>

@@ -6,7 +6,7 @@ using FlyMQ.Storage;
 
 namespace FlyMQ.Broker.Tracing;
 
-/// <summary>The spans of requests, in the words of the observability guide; <see cref="Request"/> is our own.</summary>
+/// <summary>The spans of requests, as docs/tracing.md names them.</summary>
 internal static class BrokerSpans
 {
     public const string Produce = "flymq.produce";

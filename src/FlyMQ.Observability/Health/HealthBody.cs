@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace FlyMQ.Observability.Health;
 
-/// <summary>The guide's JSON; its fields come first and under its names.</summary>
+/// <summary>The answer of <c>/health</c>. The names and the order of its fields are fixed (docs/monitoring.md).</summary>
 internal sealed record HealthBody(string Status, HealthChecks Checks, string Uptime, string Version)
 {
     public const string Healthy = "healthy", Degraded = "degraded", Unhealthy = "unhealthy";

@@ -1,6 +1,6 @@
 namespace FlyMQ.Observability.Health;
 
-/// <summary>The guide's three, then ours.</summary>
+/// <summary>The checks of <c>/health</c> (docs/monitoring.md). Storage, cluster and memory always come first.</summary>
 internal sealed record HealthChecks(
     StorageCheck Storage,
     ClusterCheck Cluster,

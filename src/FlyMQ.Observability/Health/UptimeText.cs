@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace FlyMQ.Observability.Health;
 
-/// <summary>Durations as the guide writes them.</summary>
+/// <summary>The uptime as <c>/health</c> shows it.</summary>
 internal static class UptimeText
 {
     /// <summary><c>7d12h30m</c>: from the largest unit that is not zero down to minutes; below a minute, seconds.</summary>

@@ -2,7 +2,7 @@ using static FlyMQ.Observability.Metrics.MetricType;
 
 namespace FlyMQ.Observability.Metrics;
 
-/// <summary>Every metric of the observability guide, in its words. Those beyond it are declared by the sections that write them.</summary>
+/// <summary>The basic metrics of docs/metrics.md, whose names, types and labels are fixed. All others are declared by the sections that write them.</summary>
 internal static class MetricFamilies
 {
     public static readonly MetricFamily ServerUptime = new("flymq_server_uptime_seconds", Gauge, "Server uptime in seconds");

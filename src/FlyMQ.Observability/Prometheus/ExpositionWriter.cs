@@ -13,7 +13,7 @@ namespace FlyMQ.Observability.Prometheus;
 /// Writes metrics into a pipe as they come: a family's heading once, then its samples. Holds no page and allocates nothing for a sample. One user at a time.
 /// </summary>
 /// <remarks>
-/// In OpenMetrics a counter's family is named without <c>_total</c> and its sample with it. A gauge that is named <c>…_total</c> (the guide has two) keeps its
+/// In OpenMetrics a counter's family is named without <c>_total</c> and its sample with it. A gauge that is named <c>…_total</c> (docs/metrics.md has two) keeps its
 /// name and its type: the specification forbids only two families whose samples would clash, and without a counter of the same name none do.
 /// </remarks>
 internal sealed class ExpositionWriter(PipeWriter output, ExpositionFormat format) : IMetricSink

@@ -1,7 +1,7 @@
 namespace FlyMQ.Security.Audit;
 
 /// <summary>Something that happened. The trail adds time, id and place in the chain. It cuts long texts, but writes an administrative change whole.</summary>
-/// <param name="Type">The type in the guide's table.</param>
+/// <param name="Type">One of the types in docs/audit.md.</param>
 /// <param name="Origin">The client that caused it.</param>
 /// <param name="Resource">Type and name as Kafka writes them: <c>Topic:orders</c>, <c>User:alice</c>, <c>Cluster:kafka-cluster</c>.</param>
 /// <param name="Action">Kafka's name of the operation on the resource: <c>Create</c>, <c>Alter</c>, <c>Read</c>. For a login, <c>Authenticate</c>.</param>

@@ -49,16 +49,9 @@ public sealed class DashboardFile
         panel => Assert.Equal("symlog", (string?)panel["fieldConfig"]!["defaults"]!["custom"]!["scaleDistribution"]?["type"]));
 
     [Fact]
-    public void The_groups_after_the_first_are_those_that_the_guide_names()
-    {
-        var guide = new[] { "../shared", "../../shared" }.Select(f => Path.Combine(SuiteEnvironment.RepositoryRoot, f, "seeds/flymq-observability-guide.md")).FirstOrDefault(System.IO.File.Exists);
-        Assert.SkipWhen(guide is null, "the observability guide is not beside the checkout (../shared/seeds)");
-        var text = System.IO.File.ReadAllText(guide);
-        var named = text[text.IndexOf("Key panels include:", StringComparison.Ordinal)..].Split('\n').Where(l => l.StartsWith("- ", StringComparison.Ordinal)).Select(l => l[2..].Split(" (")[0]).ToList();
-        Assert.Equal(5, named.Count);
-        Assert.Equal(named, File.Panels.Select(p => p.Row).Distinct().Skip(1).Take(5));
-        Assert.Contains("`examples/grafana/flymq-dashboard.json`", text, StringComparison.Ordinal);
-    }
+    public void The_groups_after_the_first_have_their_fixed_titles() => Assert.Equal(
+        ["Message throughput", "Consumer lag by group", "Latency percentiles", "Cluster health and leader status", "Storage utilization"],
+        File.Panels.Select(p => p.Row).Distinct().Skip(1).Take(5));
 
     [Fact]
     public void Exemplars_are_asked_for_where_the_broker_has_them_once_for_each_panel()
@@ -95,11 +88,9 @@ public sealed class DashboardFile
     }
 
     [Fact]
-    public void It_shows_all_of_the_guides_metrics_and_all_beyond_and_no_others()
+    public void It_shows_all_documented_metrics_and_no_others()
     {
-        var guide = GuideTable.Parse(System.IO.File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/Metrics/guide-metrics.md"))).Select(row => row.Name);
-        var documentation = System.IO.File.ReadAllLines(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md"));
-        var metrics = guide.Union(documentation.Where(line => line.StartsWith("| `flymq_", StringComparison.Ordinal)).Select(line => line.Split('`', '{')[1])).ToList();
+        var metrics = FixedMetrics.NamesIn(System.IO.File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
         Assert.True(metrics.Count > 80, "the documentation's tables are not found");
         var shown = RuleFiles.MetricsIn(string.Join('\n', File.Queries.Select(q => q.Expression)));
         string[] Samples(string metric) => [metric, $"{metric}_bucket", $"{metric}_sum", $"{metric}_count"];

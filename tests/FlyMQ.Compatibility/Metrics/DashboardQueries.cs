@@ -200,7 +200,7 @@ public sealed partial class DashboardQueries
 
     private static void CheckNames(Scrape page)
     {
-        var served = page.Rows().SelectMany(row => row.SampleNames()).ToHashSet(StringComparer.Ordinal);
+        var served = page.SampleNames().ToHashSet(StringComparer.Ordinal);
         var named = RuleFiles.MetricsIn($"{RuleFiles.Recording}\n{RuleFiles.Alerts}\n{string.Join('\n', Dashboard.Read().Queries.Select(q => q.Expression))}");
         Assert.Contains("flymq_storage_sync_latency_seconds_bucket", named);
         Assert.Contains("group:flymq_consumer_group_lag:sum", named);

@@ -10,7 +10,7 @@ namespace FlyMQ.Compatibility.Metrics;
 
 /// <summary>
 /// The real process and a real client: a known number of records of known sizes to two topics, a part of them read and committed by a group; then each of the
-/// guide's 29 metrics has the value that follows from it.
+/// fixed metrics has the value that follows from it.
 /// </summary>
 public sealed class EveryMetric
 {
@@ -204,23 +204,16 @@ public sealed class EveryMetric
 
     private static void CheckContract(Scrape scrape)
     {
-        var table = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/Metrics/guide-metrics.md"));
-        var documented = GuideTable.NamesIn(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
-        Assert.Equal(29, GuideTable.Parse(table).Count);
-        Assert.Empty(GuideTable.Differences(GuideTable.Parse(table), scrape.Rows(), documented));
-        // A contract that any page would meet is none.
-        foreach (var row in GuideTable.Parse(table))
-        {
-            var mutated = table.Replace($"| `{row.Name}` | {row.Type} |", $"| `{row.Name}` | {(row.Type == "Gauge" ? "Counter" : "Gauge")} |", StringComparison.Ordinal);
-            Assert.Single(GuideTable.Differences(GuideTable.Parse(mutated), scrape.Rows(), documented));
-        }
+        var documented = FixedMetrics.NamesIn(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
+        Assert.Empty(FixedMetrics.All.Except(scrape.Descriptions()));
+        Assert.Empty(scrape.Descriptions().Select(FixedMetrics.NameOf).Except(documented));
     }
 
     private static async Task CheckPromtoolAsync(BrokerProcess broker)
     {
         var promtool = Programs.Require("promtool");
         var page = await Scrape.PageAsync(broker.MetricsPort);
-        // The guide calls two gauges by names that end like a counter's.
+        // Two gauges have fixed names that end like a counter's.
         Assert.Equal(
             [
                 "flymq_topic_bytes_total non-counter metrics should not have \"_total\" suffix",

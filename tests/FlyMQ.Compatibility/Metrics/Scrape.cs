@@ -6,7 +6,7 @@ namespace FlyMQ.Compatibility.Metrics;
 /// <summary>One page of metrics, read strictly: what is not the text format 0.0.4 fails the test.</summary>
 internal sealed class Scrape
 {
-    private readonly Dictionary<string, (string Type, string Help)> _families = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _types = new(StringComparer.Ordinal);
     private readonly List<(string Name, string Family, Dictionary<string, string> Labels, double Value)> _samples = [];
 
     public static Scrape Parse(string page)
@@ -20,13 +20,14 @@ internal sealed class Scrape
             {
                 var words = line.Split(' ', 4);
                 family = words[2];
-                Assert.True(scrape._families.TryAdd(family, ("", words[3])), $"{family} has two headings");
+                Assert.True(words.Length == 4, $"{family} has no help");
+                Assert.True(scrape._types.TryAdd(family, ""), $"{family} has two headings");
             }
             else if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
             {
                 var words = line.Split(' ');
                 Assert.Equal(family, words[2]);
-                scrape._families[family!] = (words[3], scrape._families[family!].Help);
+                scrape._types[family!] = words[3];
             }
             else
             {
@@ -68,11 +69,11 @@ internal sealed class Scrape
         return page;
     }
 
-    /// <summary>The exposed metrics as rows of the guide. All samples of a metric have the same labels.</summary>
-    public IReadOnlyList<GuideRow> Rows() =>
-    [
-        .. _families.Select(f => new GuideRow(f.Key, CultureInfo.InvariantCulture.TextInfo.ToTitleCase(f.Value.Type), LabelsOf(f.Key), f.Value.Help.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\\\", "\\", StringComparison.Ordinal))),
-    ];
+    /// <summary>The exposed metrics in the form of <see cref="FixedMetrics"/>. All samples of a metric have the same labels.</summary>
+    public IReadOnlyList<string> Descriptions() => [.. _types.Select(f => FixedMetrics.Describe(f.Key, LabelsOf(f.Key), f.Value))];
+
+    /// <summary>The names that the samples of the exposed metrics can have. A histogram has three, and none is its own name.</summary>
+    public IEnumerable<string> SampleNames() => _types.SelectMany(f => f.Value == "histogram" ? [$"{f.Key}_bucket", $"{f.Key}_sum", $"{f.Key}_count"] : new[] { f.Key });
 
     /// <summary>The value of the one sample with exactly these labels.</summary>
     public double this[string name, params (string Name, string Value)[] labels] =>
@@ -123,7 +124,7 @@ internal sealed class Scrape
         var space = line.LastIndexOf(' ');
         var name = line[..(open < 0 ? space : open)];
         Assert.NotNull(family);
-        var isHistogram = _families[family].Type == "histogram";
+        var isHistogram = _types[family] == "histogram";
         Assert.True(isHistogram ? name == $"{family}_bucket" || name == $"{family}_sum" || name == $"{family}_count" : name == family, $"{name} is below the heading of {family}");
         Dictionary<string, string> labels = [];
         if (open >= 0)

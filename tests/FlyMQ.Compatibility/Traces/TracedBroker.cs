@@ -5,7 +5,7 @@ using FlyMQ.Compatibility.Brokers;
 
 namespace FlyMQ.Compatibility.Traces;
 
-/// <summary>Brokers that trace: the real process, with the guide's own block of configuration or with flags.</summary>
+/// <summary>Brokers that trace: the real process, with flags or with OpenTelemetry's variables.</summary>
 internal static class TracedBroker
 {
     /// <summary>Every request, at once, to this port.</summary>

@@ -8,21 +8,18 @@ namespace FlyMQ.Server.Tests.Health;
 public sealed class HealthJsonTests
 {
     [Fact]
-    public void The_guides_example_comes_out_of_its_own_facts_word_for_word_beside_our_further_checks()
+    public void The_fixed_fields_have_their_names_types_and_order_and_further_checks_follow()
     {
         var body = Render(Well);
-        var guide = JsonNode.Parse(Guide.Response)!.AsObject();
-        Assert.Equal(guide.Select(p => p.Key), body.Select(p => p.Key));
-        var checks = body["checks"]!.AsObject();
-        var guided = guide["checks"]!.AsObject();
-        Assert.Equal(guided.Select(p => p.Key), checks.Select(p => p.Key).Take(guided.Count));
-        foreach (var further in checks.Select(p => p.Key).Skip(guided.Count).ToList())
-        {
-            checks.Remove(further);
-        }
-
-        // Names, nesting, order, types and values.
-        Assert.Equal(guide.ToJsonString(), body.ToJsonString());
+        Assert.Equal(["status", "checks", "uptime", "version"], body.Select(p => p.Key));
+        Assert.Equal(("healthy", "7d12h30m", "1.0.0"), ((string?)body["status"], (string?)body["uptime"], (string?)body["version"]));
+        Assert.Equal(
+            [
+                ("storage", """{"status":"healthy","latency_ms":2}"""),
+                ("cluster", """{"status":"healthy","leader":"node-1"}"""),
+                ("memory", """{"status":"healthy","used_mb":512,"limit_mb":2048}"""),
+            ],
+            body["checks"]!.AsObject().Take(3).Select(check => (check.Key, check.Value!.ToJsonString())));
     }
 
     [Fact]
@@ -60,7 +57,7 @@ public sealed class HealthJsonTests
     [InlineData("00:00:59.9", "59s")]
     [InlineData("00:00:00", "0s")]
     [InlineData("-00:00:01", "0s")]
-    public void Uptime_is_written_as_the_guide_does(string uptime, string expected) =>
+    public void Uptime_goes_from_its_largest_unit_down_to_minutes(string uptime, string expected) =>
         Assert.Equal(expected, UptimeText.Of(TimeSpan.Parse(uptime, System.Globalization.CultureInfo.InvariantCulture)));
 
     private static JsonObject Render(HealthFacts facts) =>

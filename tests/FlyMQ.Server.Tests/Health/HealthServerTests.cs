@@ -114,25 +114,22 @@ public sealed class HealthServerTests : IDisposable
         Assert.Equal(200, Ask.Get(server.Bound[0], "/live").Status);
     }
 
-    [Fact]
-    public void Every_row_of_the_guides_endpoints_is_true()
-    {
-        Assert.Equal(3, Guide.Rows(Guide.Endpoints).Count);
-        Assert.Empty(Differences(Guide.Endpoints));
-    }
-
     [Theory]
-    [InlineData("GET /live", "GET /alive")]
-    [InlineData("GET /ready", "POST /ready")]
-    [InlineData("GET /health", "GET /healthz")]
-    [InlineData("`GET /ready` | Readiness probe | `200 OK`", "`GET /ready` | Readiness probe | `204 No Content`")]
-    [InlineData("`GET /live` | Liveness probe | `200 OK` | `503`", "`GET /live` | Liveness probe | `200 OK` | `500`")]
-    [InlineData("JSON status", "`200 OK`")]
-    [InlineData("JSON with errors", "`503`")]
-    public void A_row_that_differs_from_the_code_is_found(string says, string saysInstead)
+    [InlineData("/live", "text/plain")]
+    [InlineData("/ready", "text/plain")]
+    [InlineData("/health", "application/json")]
+    public void A_fixed_path_answers_200_when_all_is_well_and_503_after_a_failure(string path, string contentType)
     {
-        Assert.Contains(says, Guide.Endpoints, StringComparison.Ordinal);
-        Assert.NotEmpty(Differences(Guide.Endpoints.Replace(says, saysInstead, StringComparison.Ordinal)));
+        _facts = Well;
+        var well = Ask.Get(Address, path);
+        _facts = Well with { Phase = HealthPhase.Failed, FailureReason = "the log failed" };
+        var failed = Ask.Get(Address, path);
+
+        Assert.Equal((200, 503), (well.Status, failed.Status));
+        Assert.All([well, failed], answer => Assert.StartsWith(contentType, answer.Headers["Content-Type"], StringComparison.Ordinal));
+        Assert.Equal((true, false), (SaysWell(well.Body), SaysWell(failed.Body)));
+
+        bool SaysWell(string body) => path == "/health" ? (string?)JsonNode.Parse(body)!["status"] == "healthy" : body == "OK";
     }
 
     [Fact]
@@ -406,29 +403,6 @@ public sealed class HealthServerTests : IDisposable
     {
         _server.Dispose();
         Assert.Throws<SocketException>(() => Ask.Get(Address, "/live"));
-    }
-
-    private List<string> Differences(string table)
-    {
-        var differences = new List<string>();
-        foreach (var (facts, isWell) in new[] { (Well, true), (Well with { Phase = HealthPhase.Failed, FailureReason = "the log failed" }, false) })
-        {
-            _facts = facts;
-            foreach (var row in Guide.Rows(table))
-            {
-                var answer = Ask.Get(Address, row.Path, row.Method);
-                var says = isWell ? row.Success : row.Failure;
-                var isSo = says.StartsWith("JSON", StringComparison.Ordinal)
-                    ? answer.Headers["Content-Type"] == "application/json" && answer.Status == (isWell ? 200 : 503) && ((string?)JsonNode.Parse(answer.Body)!["status"] == "healthy") == isWell
-                    : answer.Headers["Content-Type"].StartsWith("text/plain", StringComparison.Ordinal) && (isWell ? $"{answer.Status} {answer.Body}" : $"{answer.Status}") == says;
-                if (!isSo)
-                {
-                    differences.Add($"{row.Method} {row.Path} says {answer.Status} {answer.Body}, not {says}");
-                }
-            }
-        }
-
-        return differences;
     }
 
     private static SlowRequest Slow { get; } = new()

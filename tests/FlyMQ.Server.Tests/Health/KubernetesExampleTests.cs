@@ -4,7 +4,7 @@ using static FlyMQ.Server.Tests.Options.Loading;
 
 namespace FlyMQ.Server.Tests.Health;
 
-/// <summary>examples/kubernetes/flymq.yaml, against the guide and against what the broker accepts.</summary>
+/// <summary>examples/kubernetes/flymq.yaml, against what the broker accepts.</summary>
 public sealed class KubernetesExampleTests
 {
     private static readonly string Path = System.IO.Path.Combine(Repository.Root, "examples/kubernetes/flymq.yaml");
@@ -44,16 +44,8 @@ public sealed class KubernetesExampleTests
         Assert.Equal(error is null ? [] : [error], KubernetesSchema.Errors(text.Replace(from, to, StringComparison.Ordinal)));
     }
 
-    [Theory]
-    [InlineData("livenessProbe")]
-    [InlineData("readinessProbe")]
-    public void Its_probes_are_the_guides_word_for_word(string probe)
-    {
-        Assert.Equal(Assert.Single(Parse(Guide.Probes))[probe], Container[probe]);
-        // The text too, indented as a container's keys are.
-        var block = Guide.Probes.Split("\n\n").Single(b => b.StartsWith(probe, StringComparison.Ordinal));
-        Assert.Contains(string.Concat(block.Split('\n').Select(line => $"          {line}\n")), File.ReadAllText(Path), StringComparison.Ordinal);
-    }
+    [Fact]
+    public void It_has_the_fixed_probes() => FixedProbes.Check(Container);
 
     [Fact]
     public void The_broker_accepts_its_variables_without_a_warning_and_listens_where_a_pod_is_asked()

@@ -24,14 +24,12 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Three_pods_start_together_with_the_guides_probes_and_more_restart_none()
+    public async Task Three_pods_start_together_with_the_fixed_probes_and_more_restart_none()
     {
         var chart = await RenderedChart.OfAsync();
         Assert.Equal(("3", "Parallel"), ((string?)chart.Set["replicas"], (string?)chart.Set["podManagementPolicy"]));
         Assert.Equal($"flymq:{ProductVersion.Text.Split('+')[0]}", (string?)chart.Container["image"]);
-        Assert.All((YamlMappingNode)RenderedChart.Parse(Guide.Probes)[0], probe =>
-            Assert.Equal(probe.Value, chart.Container[probe.Key])
-        );
+        FixedProbes.Check(chart.Container);
 
         var (labels, nodes, budget) = (
             chart.Set["template"]["metadata"]["labels"],

@@ -3,8 +3,8 @@ using FlyMQ.Compatibility.Brokers;
 
 namespace FlyMQ.Compatibility.Audit;
 
-/// <summary>The command lines of the guide's audit section, word for word.</summary>
-public sealed class GuideCommands : IAsyncLifetime
+/// <summary>The commands of <c>flymq-cli audit</c>, against the real process.</summary>
+public sealed class AuditCommands : IAsyncLifetime
 {
     private BrokerProcess _broker = null!;
 

@@ -6,11 +6,13 @@ using FlyMQ.Compatibility.Processes;
 namespace FlyMQ.Compatibility.Audit;
 
 /// <summary>
-/// The command lines of the guide's audit section, taken from its text. The broker has all its defaults, in a network and with a <c>/var</c> of its own. Each line runs a second time with one word
-/// changed, and its check has to fail then.
+/// The command lines for the audit trail that users' scripts rely on. The broker has all its defaults, in a network and with a
+/// <c>/var</c> of its own. Each line runs a second time with one word changed, and its check has to fail then.
 /// </summary>
-public sealed class GuideLines
+public sealed class FixedCommandLines
 {
+    private const string Trail = "/var/lib/flymq/audit/audit.log";
+
     // Two users fail to log in, so that a filter has something to leave out.
     private const string Start = """
         ip link set lo up
@@ -24,25 +26,23 @@ public sealed class GuideLines
 
         """;
 
-    private static readonly AuditGuide Guide = AuditGuide.Parse(AuditGuide.Text);
-
     private static readonly Row[] Rows =
     [
-        new(Guide.Commands[0], "list", "list --type topic", "", text => text.Contains(" cluster.join ", StringComparison.Ordinal) && text.Contains(" auth.failure ", StringComparison.Ordinal)),
-        new(Guide.Commands[1], "2026-", "2126-", "", text => Lines(text) is [_, var only] && only.Contains("auth.failure  admin", StringComparison.Ordinal)),
-        new(Guide.Commands[2], "--format json", "--format csv", "/var/log/flymq-audit.json", text => text.StartsWith('[') && Parse(text).EnumerateArray().Any(e => e.Text("type") == "cluster.join")),
-        new(Guide.Commands[3], "auth.failure", "auth.success", "", text => Parse(text).GetProperty("events").EnumerateArray().Select(e => $"{e.Text("type")} {e.Text("user")}").ToList() is ["auth.failure anna", "auth.failure admin"]),
+        new("flymq-cli audit list", "list", "list --type topic", "", text => text.Contains(" cluster.join ", StringComparison.Ordinal) && text.Contains(" auth.failure ", StringComparison.Ordinal)),
+        new("flymq-cli audit query --user admin --type auth.failure --start 2026-01-01T00:00:00Z", "2026-", "2126-", "", text => Lines(text) is [_, var only] && only.Contains("auth.failure  admin", StringComparison.Ordinal)),
+        new("flymq-cli audit export --format json --output /var/log/flymq-audit.json", "--format json", "--format csv", "/var/log/flymq-audit.json", text => text.StartsWith('[') && Parse(text).EnumerateArray().Any(e => e.Text("type") == "cluster.join")),
+        new("curl -u admin:password \"http://localhost:8080/api/v1/audit/events?type=auth.failure&limit=100\"", "auth.failure", "auth.success", "", text => Parse(text).GetProperty("events").EnumerateArray().Select(e => $"{e.Text("type")} {e.Text("user")}").ToList() is ["auth.failure anna", "auth.failure admin"]),
         new(
-            Guide.Commands[4], "format=csv", "format=json", "audit.csv",
+            "curl -u admin:password \"http://localhost:8080/api/v1/audit/export?format=csv\" > audit.csv", "format=csv", "format=json", "audit.csv",
             text => text.StartsWith("id,timestamp,type,user,client_ip,resource,action,result,details,node_id,seq,prev,hash\r\n", StringComparison.Ordinal) && text.Contains(",cluster.join,", StringComparison.Ordinal)),
-        // Of the pipe to Splunk only the file can be tried: examples/splunk/README.md says why.
+        // Shippers such as Filebeat read this file.
         new(
-            Guide.Commands[5].Split(" | ")[0].Replace("tail -f", "cat", StringComparison.Ordinal), "audit.log", "audit.json", "",
+            $"cat {Trail}", "audit.log", "audit.json", "",
             text => text.Length > 0 && Lines(text).All(line => Parse(line).Text("type") is not null)),
     ];
 
     [Fact]
-    public async Task Each_line_does_what_the_guide_says_and_a_changed_line_does_not()
+    public async Task Each_line_does_its_job_and_a_changed_line_does_not()
     {
         SuiteEnvironment.OnlyFlyMQ();
         Programs.Require("curl");
@@ -56,7 +56,7 @@ public sealed class GuideLines
             script.Append(row.Script(row.Command, $"{number}.verbatim")).Append(row.Script(row.Command.Replace(row.Word, row.OtherWord, StringComparison.Ordinal) + " || true", $"{number}.changed"));
         }
 
-        var folder = Directory.CreateTempSubdirectory("flymq-guide-");
+        var folder = Directory.CreateTempSubdirectory("flymq-audit-");
         try
         {
             (await ProgramRun.OfAsync(
@@ -83,15 +83,12 @@ public sealed class GuideLines
     }
 
     [Fact]
-    public void The_examples_have_the_guides_pipe_and_file()
+    public void The_example_for_Filebeat_reads_the_trail()
     {
-        var examples = Path.Combine(SuiteEnvironment.RepositoryRoot, "examples");
-        var (pipe, filebeat) = (Guide.Commands[5], Guide.Commands[6]);
-        Assert.Equal(7, Guide.Commands.Count);
-        Assert.Contains(pipe, File.ReadAllText(Path.Combine(examples, "splunk/README.md")), StringComparison.Ordinal);
-        Assert.Contains($"- {pipe.Split(' ')[2]}\n", File.ReadAllText(Path.Combine(examples, "filebeat", filebeat.Split(' ')[^1])), StringComparison.Ordinal);
+        var example = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/filebeat/filebeat-flymq.yml"));
+        Assert.Contains($"- {Trail}\n", example, StringComparison.Ordinal);
         // By default Filebeat ignores a file below 1 KiB, and a quiet day's trail is smaller.
-        Assert.Contains("    prospector.scanner.fingerprint.length: 64\n", File.ReadAllText(Path.Combine(examples, "filebeat", filebeat.Split(' ')[^1])), StringComparison.Ordinal);
+        Assert.Contains("    prospector.scanner.fingerprint.length: 64\n", example, StringComparison.Ordinal);
     }
 
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -100,7 +97,7 @@ public sealed class GuideLines
 
     /// <param name="Word">The part of the command that <paramref name="OtherWord"/> replaces in the second run.</param>
     /// <param name="OutputFile">The file that the command writes; empty for its standard output.</param>
-    /// <param name="Holds">Whether the output is what the guide promises.</param>
+    /// <param name="Holds">Whether the output is what the command promises.</param>
     private sealed record Row(string Command, string Word, string OtherWord, string OutputFile, Func<string, bool> Holds)
     {
         public string Script(string command, string keptIn) => $"{{\n{command}\n}} > {keptIn}\n" + (OutputFile.Length == 0 ? "" : $"mv {OutputFile} {keptIn}\n");

@@ -8,19 +8,27 @@ using FlyMQ.Security.Tests.Audit;
 
 namespace FlyMQ.Compatibility.Audit;
 
-/// <summary>The guide's table of audit events. A real client causes each of them in a real broker.</summary>
-public sealed class GuideEvents
+/// <summary>The fixed types of audit events. A real client causes each of them in a real broker.</summary>
+public sealed class FixedEvents
 {
-    [Fact]
-    public void The_section_is_the_guides()
-    {
-        var guide = new[] { "../shared", "../../shared" }
-            .Select(folder => Path.GetFullPath(Path.Combine(SuiteEnvironment.RepositoryRoot, folder, "seeds/flymq-observability-guide.md"))).FirstOrDefault(File.Exists);
-        Assert.SkipWhen(guide is null, "the observability guide is not beside the checkout (../shared/seeds): the copy of its section was not compared with it");
-        var whole = File.ReadAllText(guide);
-        var start = whole.IndexOf("## Audit Trail\n", StringComparison.Ordinal);
-        Assert.Equal(whole[start..whole.IndexOf("\n---\n", start, StringComparison.Ordinal)].TrimEnd(), AuditGuide.Text.TrimEnd());
-    }
+    // Type, result, user and address, action, resource.
+    private static readonly string[] Expected =
+    [
+        "auth.success success: anna@127.0.0.1 Authenticate User:anna",
+        "auth.failure failure: anna@127.0.0.1 Authenticate User:anna",
+        "auth.logout success: anna@127.0.0.1 Disconnect User:anna",
+        "access.granted success: anna@127.0.0.1 Write Topic:orders",
+        "access.denied denied: anna@127.0.0.1 Delete Topic:orders",
+        "topic.create success: admin@127.0.0.1 Create Topic:orders",
+        "topic.modify success: admin@127.0.0.1 Alter Topic:orders",
+        "topic.delete success: admin@127.0.0.1 Delete Topic:orders",
+        "user.create success: admin@127.0.0.1 Create User:anna",
+        "user.modify success: admin@127.0.0.1 Alter User:anna",
+        "user.delete success: admin@127.0.0.1 Delete User:anna",
+        "acl.change success: admin@127.0.0.1 Create Topic:orders",
+        "cluster.join success: @ Register Broker:1",
+        "cluster.leave success: @ Shutdown Broker:1",
+    ];
 
     [Fact]
     public async Task A_real_client_causes_each_of_the_fourteen_events_and_every_line_fits_the_schema()
@@ -41,31 +49,10 @@ public sealed class GuideEvents
         Assert.All(TrailEvents.LinesOf(broker.DataFolder), AuditSchema.Check);
         var events = TrailEvents.Of(broker.DataFolder);
         var told = events.Select(e => $"{e.Text("type")} {e.Text("result")}: {e.Text("user")}@{e.Text("client_ip")} {e.Text("action")} {e.Text("resource")}").ToList();
-        Assert.All(
-            [
-                "auth.success success: anna@127.0.0.1 Authenticate User:anna",
-                "auth.failure failure: anna@127.0.0.1 Authenticate User:anna",
-                "auth.logout success: anna@127.0.0.1 Disconnect User:anna",
-                "access.granted success: anna@127.0.0.1 Write Topic:orders",
-                "access.denied denied: anna@127.0.0.1 Delete Topic:orders",
-                "topic.create success: admin@127.0.0.1 Create Topic:orders",
-                "topic.modify success: admin@127.0.0.1 Alter Topic:orders",
-                "topic.delete success: admin@127.0.0.1 Delete Topic:orders",
-                "user.create success: admin@127.0.0.1 Create User:anna",
-                "user.modify success: admin@127.0.0.1 Alter User:anna",
-                "user.delete success: admin@127.0.0.1 Delete User:anna",
-                "acl.change success: admin@127.0.0.1 Create Topic:orders",
-                "cluster.join success: @ Register Broker:1",
-                "cluster.leave success: @ Shutdown Broker:1",
-            ],
-            expected => Assert.True(told.Contains(expected), string.Join('\n', told)));
-
-        var guide = AuditGuide.Parse(AuditGuide.Text);
-        List<string> recorded = [.. events.Select(e => e.Text("type")!)];
-        Assert.Equal(14, guide.Types.Count);
-        Assert.Empty(guide.Differences(recorded));
-        // The comparison can fail: it notices each row that is changed.
-        Assert.All(guide.Types, type => Assert.Equal(2, AuditGuide.Parse(AuditGuide.Text.Replace($"`{type}`", $"`{type}_x`", StringComparison.Ordinal)).Differences(recorded).Count));
+        Assert.All(Expected, expected => Assert.True(told.Contains(expected), string.Join('\n', told)));
+        // The trail's lines about itself do not count.
+        var types = events.Select(e => e.Text("type")!).Where(type => !type.StartsWith("audit.", StringComparison.Ordinal));
+        Assert.Empty(types.Except(Expected.Select(expected => expected.Split(' ')[0])));
     }
 
     private static async Task UseAsync(BrokerProcess broker)

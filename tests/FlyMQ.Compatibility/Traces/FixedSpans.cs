@@ -5,26 +5,27 @@ using FlyMQ.Compatibility.Clients;
 
 namespace FlyMQ.Compatibility.Traces;
 
-/// <summary>The guide's section on tracing, word for word: its configuration starts the broker, and what its tables name is received, under real clients.</summary>
-public sealed class GuidesConfiguration
+/// <summary>The fixed names of tracing: its keys start the broker, and its spans and attributes arrive under real clients.</summary>
+public sealed class FixedSpans
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TracingGuide Guide = TracingGuide.Parse(TracingGuide.Text);
+
+    private static readonly string[] Spans =
+    [
+        "flymq.commit", "flymq.consume", "flymq.fetch", "flymq.produce", "flymq.raft.append_entries", "flymq.storage.append", "flymq.storage.read",
+    ];
+
+    // A backend keeps the type that it saw first.
+    private static readonly (string Name, Type Type)[] Attributes =
+    [
+        ("flymq.group_id", typeof(string)), ("flymq.message_size", typeof(long)), ("flymq.offset", typeof(long)), ("flymq.partition", typeof(long)), ("flymq.topic", typeof(string)),
+    ];
+
+    // Sampled requests of other APIs may add these.
+    private static readonly string[] FurtherNames = ["flymq.request", "flymq.api", "flymq.raft.command"];
 
     [Fact]
-    public void The_section_is_the_guides()
-    {
-        var guide = new[] { "../shared", "../../shared" }
-            .Select(folder => Path.GetFullPath(Path.Combine(SuiteEnvironment.RepositoryRoot, folder, "seeds/flymq-observability-guide.md"))).FirstOrDefault(File.Exists);
-        Assert.SkipWhen(guide is null, "the observability guide is not beside the checkout (../shared/seeds): the copy of its section was not compared with it");
-        var whole = File.ReadAllText(guide);
-        var start = whole.IndexOf("## OpenTelemetry Tracing\n", StringComparison.Ordinal);
-        Assert.Equal(whole[start..whole.IndexOf("\n---\n", start, StringComparison.Ordinal)].TrimEnd(), TracingGuide.Text.TrimEnd());
-        Assert.Equal((7, 5), (Guide.Spans.Count, Guide.Attributes.Count));
-    }
-
-    [Fact]
-    public async Task The_guides_block_brings_the_guides_spans_and_attributes()
+    public async Task The_keys_in_a_file_bring_every_span_and_attribute()
     {
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
@@ -34,26 +35,23 @@ public sealed class GuidesConfiguration
         try
         {
             var file = Path.Combine(folder.FullName, "flymq.json");
-            Assert.Contains("\"localhost:4317\"", Guide.Configuration, StringComparison.Ordinal);
-            await File.WriteAllTextAsync(file, Guide.Configuration.Replace("4317", port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
+            await File.WriteAllTextAsync(file, $$"""
+                { "observability": { "tracing": { "enabled": true, "endpoint": "localhost:{{port}}", "sample_rate": 0.1, "service_name": "flymq" } } }
+                """);
             await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
             {
                 FlyMQ = new Dictionary<string, string> { ["config"] = file, ["observability.tracing.batch_delay_ms"] = "100" },
             });
             await UseAsync(broker, receiver);
-            Assert.Empty(Guide.Differences(receiver.Spans));
+            Assert.Equal(Spans, receiver.Spans.Select(s => s.Name).Except(FurtherNames).Order(StringComparer.Ordinal));
+            var attributes = receiver.Spans.SelectMany(s => s.Attributes)
+                .Where(a => a.Key.StartsWith("flymq.", StringComparison.Ordinal) && !FurtherNames.Contains(a.Key));
+            Assert.Equal(Attributes, attributes.Select(a => (a.Key, a.Value.GetType())).Distinct().OrderBy(a => a.Key, StringComparer.Ordinal));
             Assert.All(receiver.Spans, s => Assert.Equal("flymq", s.Resource["service.name"]));
         }
         finally
         {
             folder.Delete(recursive: true);
-        }
-
-        // A contract that any receiver would meet is none.
-        foreach (var row in Guide.Spans.Concat(Guide.Attributes))
-        {
-            var mutated = TracingGuide.Parse(TracingGuide.Text.Replace($"| `{row}` |", $"| `{row}_x` |", StringComparison.Ordinal));
-            Assert.Equal(2, mutated.Differences(receiver.Spans).Count);
         }
     }
 
