@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace FlyMQ.Cli.Tests;
 
@@ -82,18 +83,8 @@ public sealed class StoredPasswordTests(SharedBroker broker) : IAsyncLifetime
                 ["FLYMQ_ADMIN_PASSWORD"] = adminPassword,
             },
         };
-        using var process = Process.Start(start)!;
-        try
-        {
-            using var output = new MemoryStream();
-            var error = process.StandardError.ReadToEndAsync();
-            await process.StandardOutput.BaseStream.CopyToAsync(output).WaitAsync(SharedBroker.Patience);
-            await process.WaitForExitAsync();
-            return new CliRun(process.ExitCode, output.ToArray(), await error);
-        }
-        finally
-        {
-            process.Kill();
-        }
+        using var patience = new CancellationTokenSource(SharedBroker.Patience);
+        var run = await Process.RunAndCaptureTextAsync(start, patience.Token);
+        return new CliRun(run.ExitStatus.ExitCode, Encoding.UTF8.GetBytes(run.StandardOutput), run.StandardError);
     }
 }

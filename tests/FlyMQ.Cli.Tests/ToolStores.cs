@@ -87,16 +87,15 @@ public sealed class ToolStores : IDisposable
     private bool Run(string tool, string script)
     {
         const int Missing = 99;
-        var start = new ProcessStartInfo("bash", ["-ec", $"exec 2>&1; command -v {tool} || exit {Missing}\n{script}"])
+        var start = new ProcessStartInfo("bash", ["-ec", $"command -v {tool} || exit {Missing}\n{script}"])
         {
             WorkingDirectory = Folder,
             RedirectStandardOutput = true,
+            RedirectStandardError = true,
             Environment = { ["STORE"] = StorePassword, ["KEY"] = KeyPassword },
         };
-        using var process = Process.Start(start)!;
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        Assert.True(process.ExitCode is 0 or Missing, output);
-        return process.ExitCode == 0;
+        var run = Process.RunAndCaptureText(start);
+        Assert.True(run.ExitStatus.ExitCode is 0 or Missing, run.StandardOutput + run.StandardError);
+        return run.ExitStatus.ExitCode == 0;
     }
 }

@@ -55,8 +55,7 @@ public sealed class FileShrinkingTests : IDisposable
     public void A_hard_link_keeps_every_byte()
     {
         var content = WriteLarge();
-        using var link = Process.Start("ln", [Large, Large + ".backup"]);
-        link.WaitForExit();
+        File.CreateHardLink(Large + ".backup", Large);
 
         DeleteLarge();
 

@@ -216,10 +216,7 @@ public sealed class LostKeptTests : KeptStoreTests
 
         await store.CloseCleanlyAsync(CancellationToken.None);
 
-        using var stat = Process.Start(
-            new ProcessStartInfo("stat", ["-c", "%b", OrdersLog]) { RedirectStandardOutput = true }
-        )!;
-        var blocks = await stat.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        var blocks = Process.RunAndCaptureText("stat", ["-c", "%b", OrdersLog]).StandardOutput;
         Assert.InRange(512 * long.Parse(blocks, CultureInfo.InvariantCulture), 1, Pairs * 2 * 4096);
         Assert.Equal(store.Metrics.KeptBytes, disk.Holes.Sum());
     }

@@ -56,8 +56,7 @@ public sealed class MissingFoldersTests : IDisposable
         Directory.Move(Path.Combine(_folder, "topics"), Away);
         var message = Assert.Throws<IOException>(Open).Message;
         Assert.Contains("2 such logs", message, StringComparison.Ordinal);
-        using var shell = Process.Start("sh", ["-c", message[message.IndexOf("(set", StringComparison.Ordinal)..]]);
-        await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
+        await Process.RunAsync("sh", ["-c", message[message.IndexOf("(set", StringComparison.Ordinal)..]], cancellationToken: TestContext.Current.CancellationToken);
 
         await using var store = Open();
         Assert.All([Orders, other], id => Assert.Contains(".log is missing", store.Find(id)!.FenceReason, StringComparison.Ordinal));

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Data;
@@ -123,7 +124,7 @@ internal sealed class BrokerProcess : IDisposable
 
     public void Stop()
     {
-        Process.Start("kill", [_process!.Id.ToString(CultureInfo.InvariantCulture)]).WaitForExit();
+        _process!.Signal(PosixSignal.SIGTERM);
         if (!_process.WaitForExit(TimeSpan.FromSeconds(StopLimitSeconds)))
         {
             throw new IOException($"{_kind.Name} does not stop.");

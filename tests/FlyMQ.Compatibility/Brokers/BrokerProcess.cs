@@ -8,10 +8,10 @@ namespace FlyMQ.Compatibility.Brokers;
 /// One broker of a test: a real process on free ports of 127.0.0.1 over a temporary data folder. It can be stopped, killed and started
 /// again over the same folder and port. Only processes started here are ever signalled.
 /// </summary>
-internal sealed partial class BrokerProcess : IAsyncDisposable
+internal sealed class BrokerProcess : IAsyncDisposable
 {
-    private const int SigKill = 9, SigAlarm = 14, SigContinue = 18, SigStop = 19;
-    private const int SigTerm = 15;
+    // .NET has no names for these, and takes Linux's numbers.
+    private const PosixSignal SigAlarm = (PosixSignal)14, SigStop = (PosixSignal)19;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(60);
     private readonly BrokerSettings _settings;
     private readonly BrokerLog _log;
@@ -75,10 +75,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     public async Task StartAgainAsync()
     {
         var clock = Stopwatch.StartNew();
-        var start = new ProcessStartInfo { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         List<string> command = [.. _settings.Wrapper, .. BrokerCommand.For(_settings.Target, this, _settings)];
-        start.FileName = command[0];
-        command.Skip(1).ToList().ForEach(start.ArgumentList.Add);
+        var start = new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         // The broker would warn that it knows no such key.
         start.Environment.Remove("FLYMQ_LONG");
         if (_settings.Target == BrokerTarget.ApacheKafka)
@@ -101,7 +99,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>SIGKILL: nothing is drained, nothing is written any more.</summary>
     public async Task KillAsync()
     {
-        Signal(Pid, SigKill);
+        Signal(PosixSignal.SIGKILL);
         await ExitedAsync();
     }
 
@@ -109,20 +107,20 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <returns>The exit code.</returns>
     public async Task<int> StopAsync()
     {
-        Signal(Pid, SigTerm);
+        Signal(PosixSignal.SIGTERM);
         return await ExitedAsync();
     }
 
     /// <summary>SIGSTOP: its connections stay open, and it answers nothing until <see cref="Wake"/>.</summary>
-    public void Hang() => Signal(Pid, SigStop);
+    public void Hang() => Signal(SigStop);
 
-    public void Wake() => Signal(Pid, SigContinue);
+    public void Wake() => Signal(PosixSignal.SIGCONT);
 
     /// <summary>SIGALRM, as the broker gets it when a crash does not end it.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> AlarmAsync()
     {
-        Signal(Pid, SigAlarm);
+        Signal(SigAlarm);
         return await ExitedAsync();
     }
 
@@ -142,16 +140,13 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>To a process that this test started.</summary>
-    public static void Terminate(int pid) => Signal(pid, SigTerm);
-
     public async ValueTask DisposeAsync()
     {
         if (_process is { HasExited: false } process)
         {
             if (Pid != 0 && Pid != process.Id)
             {
-                Signal(Pid, SigKill);
+                Signal(PosixSignal.SIGKILL);
             }
 
             process.Kill(entireProcessTree: true);
@@ -173,16 +168,19 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         Assert.True(secrets.Count == 0, $"the broker has written secrets down:\n{string.Join('\n', secrets.Take(10))}");
     }
 
-    private static void Signal(int pid, int signal)
+    private void Signal(PosixSignal signal)
     {
-        if (pid <= 0)
+        if (Pid <= 0)
         {
             throw new InvalidOperationException("the broker does not run");
         }
 
-        _ = Kill(pid, signal);
+        if (Process.TryGetProcessById(Pid, out var broker))
+        {
+            using (broker)
+            {
+                broker.Signal(signal);
+            }
+        }
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int Kill(int pid, int signal);
 }

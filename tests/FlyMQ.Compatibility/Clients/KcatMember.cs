@@ -16,11 +16,6 @@ internal sealed partial class KcatMember : IMember
     public KcatMember(string bootstrap, MemberSettings settings)
     {
         Programs.Require("kcat");
-        ProcessStartInfo start = new("kcat")
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
         string[] arguments =
         [
             "-b", bootstrap, "-G", settings.Group, "-u", "-f", Format,
@@ -29,12 +24,7 @@ internal sealed partial class KcatMember : IMember
             "-X", $"partition.assignment.strategy={settings.Assignor}",
             settings.Topic,
         ];
-        foreach (var argument in arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        _process = Process.Start(start)!;
+        _process = Process.Start(new ProcessStartInfo("kcat", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         _reading = Task.WhenAll(ReadLinesAsync(_process.StandardOutput, Record), ReadLinesAsync(_process.StandardError, Rebalance));
     }
 

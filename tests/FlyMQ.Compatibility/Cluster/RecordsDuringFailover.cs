@@ -110,8 +110,7 @@ public sealed class RecordsDuringFailover : IAsyncLifetime
             await _cluster[3].KillAsync();
             _cluster[2].Wake();
 
-            Assert.Equal("", await process.StandardError.ReadToEndAsync().WaitAsync(Patience));
-            Assert.Equal($"Wrote 300 records to {Topic}.\n", await process.StandardOutput.ReadToEndAsync());
+            Assert.Equal(($"Wrote 300 records to {Topic}.\n", ""), await process.ReadAllTextAsync().WaitAsync(Patience));
         }
         finally
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
 
@@ -24,12 +25,8 @@ internal sealed class FailingCalls : IAsyncDisposable
     /// <param name="fault">In strace's words: <c>error=EIO</c>, <c>delay_enter=10s</c>.</param>
     public static async Task<FailingCalls> InjectAsync(BrokerProcess broker, string[] files, string fault, string calls = Calls)
     {
-        var start = new ProcessStartInfo(Programs.Require("strace")) { RedirectStandardError = true };
-        foreach (var argument in (string[])["-f", "-qq", "-p", $"{broker.Pid}", .. files.SelectMany(file => new[] { "-P", file }), "-e", $"trace={calls}", "-e", $"inject={calls}:{fault}", "-o", "/dev/null"])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
+        string[] arguments = ["-f", "-qq", "-p", $"{broker.Pid}", .. files.SelectMany(file => new[] { "-P", file }), "-e", $"trace={calls}", "-e", $"inject={calls}:{fault}", "-o", "/dev/null"];
+        var start = new ProcessStartInfo(Programs.Require("strace"), arguments) { RedirectStandardError = true };
         var failing = new FailingCalls(Process.Start(start) ?? throw new InvalidOperationException("strace did not start"));
         var said = failing._strace.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         for (var end = DateTime.UtcNow + Patience; DateTime.UtcNow < end; await Task.Delay(10, TestContext.Current.CancellationToken))
@@ -56,7 +53,7 @@ internal sealed class FailingCalls : IAsyncDisposable
         if (!_strace.HasExited)
         {
             // SIGTERM lets strace finish the calls that it has changed.
-            BrokerProcess.Terminate(_strace.Id);
+            _strace.Signal(PosixSignal.SIGTERM);
             // strace 6.1 deadlocks if the broker ends at the same moment. Only a kill ends it then.
             using var patience = new CancellationTokenSource(Patience);
             await using var kill = patience.Token.Register(_strace.Kill);

@@ -24,18 +24,13 @@ internal sealed class HelperProcess : IAsyncDisposable
     public HelperProcess(string program, IEnumerable<string> arguments, string? folder = null, string? scratch = null)
     {
         _scratch = scratch;
-        ProcessStartInfo start = new(program)
+        ProcessStartInfo start = new(program, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = folder ?? "",
         };
-        foreach (var argument in arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
-
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => KeepError(line.Data);
         _process.BeginErrorReadLine();

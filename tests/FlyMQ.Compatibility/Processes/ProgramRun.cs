@@ -13,18 +13,13 @@ internal sealed record ProgramRun(int ExitCode, byte[] OutputBytes, string Error
         string program, IEnumerable<string> arguments, byte[]? input = null, TimeSpan? limit = null,
         string? folder = null, IReadOnlyDictionary<string, string>? environment = null)
     {
-        ProcessStartInfo start = new(program)
+        ProcessStartInfo start = new(program, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = folder ?? "",
         };
-        foreach (var argument in arguments)
-        {
-            start.ArgumentList.Add(argument);
-        }
-
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;
@@ -32,15 +27,13 @@ internal sealed record ProgramRun(int ExitCode, byte[] OutputBytes, string Error
 
         using var process = Process.Start(start)!;
         using var end = new CancellationTokenSource(limit ?? TimeSpan.FromSeconds(60));
-        using var output = new MemoryStream();
         try
         {
-            var reading = process.StandardOutput.BaseStream.CopyToAsync(output, end.Token);
-            var errors = process.StandardError.ReadToEndAsync(end.Token);
+            var reading = process.ReadAllBytesAsync(end.Token);
             await WriteInputAsync(process, input, end.Token);
+            var (output, error) = await reading;
             await process.WaitForExitAsync(end.Token);
-            await reading;
-            return new ProgramRun(process.ExitCode, output.ToArray(), await errors);
+            return new ProgramRun(process.ExitCode, output, System.Text.Encoding.UTF8.GetString(error));
         }
         catch (OperationCanceledException)
         {

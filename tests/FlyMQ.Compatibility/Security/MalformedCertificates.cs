@@ -25,8 +25,7 @@ public sealed class MalformedCertificates(EncryptedBroker broker) : IClassFixtur
         await File.WriteAllTextAsync(file, $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}", cancel);
 
         // The client of .NET would stumble over the certificate itself.
-        using var client = Process.Start(new ProcessStartInfo("curl", ["--silent", "--insecure", "--max-time", "20", "--cert", file, $"https://{broker.Mutual}"]))!;
-        await client.WaitForExitAsync(cancel);
+        await Process.RunAsync("curl", ["--silent", "--insecure", "--max-time", "20", "--cert", file, $"https://{broker.Mutual}"], cancellationToken: cancel);
 
         await IsRefusedWithOneLineAsync("InvalidExtension");
     }

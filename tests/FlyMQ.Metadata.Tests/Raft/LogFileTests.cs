@@ -149,8 +149,7 @@ public sealed class LogFileTests
     {
         using var folder = new TempFolder();
         var archive = Path.Combine(AppContext.BaseDirectory, "../../../../releases", release, $"{ending}.tar.xz");
-        using var tar = Process.Start("tar", ["-xf", archive, "-C", folder.Path]);
-        await tar.WaitForExitAsync();
+        await Process.RunAsync("tar", ["-xf", archive, "-C", folder.Path]);
         var metadata = Path.GetDirectoryName(
             Assert.Single(Directory.GetDirectories(folder.Path, "snapshots", SearchOption.AllDirectories))
         )!;

@@ -79,11 +79,8 @@ public sealed class FolderRightsTests : IDisposable
 
     private static void Open(string folder) => File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
 
-    private static async Task<string> OutputOfAsync(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        return (await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)).Trim();
-    }
+    private static async Task<string> OutputOfAsync(string program, params string[] arguments) =>
+        (await Process.RunAndCaptureTextAsync(program, arguments, TestContext.Current.CancellationToken)).StandardOutput.Trim();
 
     /// <summary>The last digit of a folder's mode.</summary>
     private int OthersOf(string name) => (int)File.GetUnixFileMode(Path.Combine(Data, name)) & 7;

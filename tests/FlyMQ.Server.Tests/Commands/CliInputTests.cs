@@ -90,17 +90,8 @@ public sealed class CliInputTests : IDisposable
                 ["FLYMQ_ADMIN_PASSWORD"] = "pass word\r\n",
             },
         };
-        using var process = Process.Start(start)!;
-        try
-        {
-            var error = process.StandardError.ReadToEndAsync();
-            await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(2));
-            await process.WaitForExitAsync();
-            return (process.ExitCode, await error);
-        }
-        finally
-        {
-            process.Kill();
-        }
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var run = await Process.RunAndCaptureTextAsync(start, patience.Token);
+        return (run.ExitStatus.ExitCode, run.StandardError);
     }
 }

@@ -70,13 +70,10 @@ public sealed class ReleaseTests
         try
         {
             var cancellation = TestContext.Current.CancellationToken;
-            var texts = await Task.WhenAll(
-                process.StandardError.ReadToEndAsync(cancellation),
-                process.StandardOutput.ReadToEndAsync(cancellation)
-            );
+            var (printed, errors) = await process.ReadAllTextAsync(cancellation);
             await process.WaitForExitAsync(cancellation);
-            Assert.True(process.ExitCode == 0, string.Concat(texts));
-            Assert.Equal($"{what} holds\n", texts[1]);
+            Assert.True(process.ExitCode == 0, errors + printed);
+            Assert.Equal($"{what} holds\n", printed);
         }
         finally
         {

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using FlyMQ.Hosting.Running;
@@ -93,7 +93,7 @@ public sealed class ProgramTests
             }
             while (!line.Contains("Ready after", StringComparison.Ordinal));
 
-            using var kill = Process.Start("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
+            process.Signal(PosixSignal.SIGTERM);
             Assert.Contains("Stopped after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
         }
         finally
@@ -110,8 +110,7 @@ public sealed class ProgramTests
         using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1));
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "tls.pem"), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
         string[] stranger = ["unshare", "--user", "--map-user=54321", "--map-group=54321"];
-        using var probe = Process.Start("env", [.. stranger, "true"]);
-        await probe.WaitForExitAsync();
+        var probe = await Process.RunAsync("env", [.. stranger, "true"]);
         Assert.SkipUnless(probe.ExitCode == 0, "the system has no user namespaces");
         // The suite may run under nohup, and a signal that is ignored stays so.
         var start = new ProcessStartInfo("env", [
@@ -130,7 +129,7 @@ public sealed class ProgramTests
             {
             }
 
-            using var kill = Process.Start("kill", ["-HUP", process.Id.ToString(CultureInfo.InvariantCulture)]);
+            process.Signal(PosixSignal.SIGHUP);
             Assert.Contains("Stopped after", await process.StandardError.ReadToEndAsync(patience.Token), StringComparison.Ordinal);
             await process.WaitForExitAsync(patience.Token);
             Assert.Equal((0, true), (process.ExitCode, File.Exists(Path.Combine(folder.Path, "clean-shutdown"))));
@@ -153,17 +152,8 @@ public sealed class ProgramTests
         };
         start.Environment["FLYMQ_LOGGING_LEVEL"] = "error";
         start.Environment["DOTNET_SYSTEM_IO_DISABLEFILELOCKING"] = locksFiles ? "0" : "1";
-        using var process = Process.Start(start)!;
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync();
-            var error = process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync(new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token);
-            return (process.ExitCode, await output, await error);
-        }
-        finally
-        {
-            process.Kill();
-        }
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var run = await Process.RunAndCaptureTextAsync(start, patience.Token);
+        return (run.ExitStatus.ExitCode, run.StandardOutput, run.StandardError);
     }
 }

@@ -163,10 +163,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     /// <returns>Null, or what went wrong.</returns>
     private static async Task<string?> TryRunAsync(string script)
     {
-        var start = new ProcessStartInfo("/bin/sh", ["-c", $"{{ {script}; }} 2>&1"]) { RedirectStandardOutput = true };
-        using var shell = Process.Start(start)!;
-        var output = await shell.StandardOutput.ReadToEndAsync();
-        await shell.WaitForExitAsync();
-        return shell.ExitCode == 0 ? null : output.Trim();
+        var run = await Process.RunAndCaptureTextAsync("/bin/sh", ["-c", script]);
+        return run.ExitStatus.ExitCode == 0 ? null : (run.StandardOutput + run.StandardError).Trim();
     }
 }

@@ -31,8 +31,7 @@ internal sealed class FolderCopy(string folder, string copy)
 
     private static async Task CopyAsync(string from, string to)
     {
-        using var copying = Process.Start("cp", ["-a", from, to]);
-        await copying.WaitForExitAsync();
+        var copying = await Process.RunAsync("cp", ["-a", from, to]);
         if (copying.ExitCode != 0)
         {
             throw new IOException($"{from} was not copied to {to}");

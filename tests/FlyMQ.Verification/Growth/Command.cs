@@ -37,11 +37,8 @@ internal sealed class Command : IDisposable
 
     private async Task<(int, string, string)> EndAsync()
     {
-        var texts = await Task.WhenAll(
-            _process.StandardOutput.ReadToEndAsync(),
-            _process.StandardError.ReadToEndAsync()
-        );
+        var (output, error) = await _process.ReadAllTextAsync();
         await _process.WaitForExitAsync();
-        return (_process.ExitCode, texts[0], texts[1]);
+        return (_process.ExitCode, output, error);
     }
 }

@@ -10,9 +10,10 @@ namespace FlyMQ.Verification.Running;
 /// The real broker as a process that is killed, stopped and started again over one data folder and port. Each start begins a life; lives are numbered from 1.
 /// One task starts and ends it, all others wait for it to be up.
 /// </summary>
-internal sealed partial class BrokerUnderTest : IAsyncDisposable
+internal sealed class BrokerUnderTest : IAsyncDisposable
 {
-    private const int SigKill = 9, SigTerm = 15, SigContinue = 18, SigStop = 19;
+    // .NET has no name for it, and takes Linux's number.
+    private const PosixSignal SigStop = (PosixSignal)19;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     private readonly Lock _gate = new();
@@ -106,9 +107,7 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         };
         File.AppendAllText(LogFile, Invariant($"==== life {Life}: {string.Join(' ', flags.Select(f => $"--{f.Key}={f.Value}"))}\n"));
         // The shell opens the log and becomes the broker, so that no reader of a pipe can hold the broker up. In a session of its own it gets no Ctrl-C of the terminal's.
-        var start = new ProcessStartInfo("/bin/sh");
-        string[] command = ["-c", "exec setsid \"$@\" >> \"$0\" 2>&1", LogFile, .. wrapper, Binary, .. flags.Select(f => $"--{f.Key}={f.Value}")];
-        command.ToList().ForEach(start.ArgumentList.Add);
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec setsid \"$@\" >> \"$0\" 2>&1", LogFile, .. wrapper, Binary, .. flags.Select(f => $"--{f.Key}={f.Value}")]);
         // The runtime keeps sockets for diagnostics there, and a killed process cannot delete them.
         start.Environment["TMPDIR"] = Folder;
         // A variable, because an earlier release would refuse the flag.
@@ -148,21 +147,21 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
     public async Task KillAsync()
     {
         GoDown();
-        Signal(SigKill);
+        _process?.Signal(PosixSignal.SIGKILL);
         await _process!.WaitForExitAsync();
     }
 
     /// <summary>SIGSTOP: the process hangs, and its connections stay open.</summary>
-    public void Pause() => Signal(SigStop);
+    public void Pause() => _process?.Signal(SigStop);
 
-    public void Resume() => Signal(SigContinue);
+    public void Resume() => _process?.Signal(PosixSignal.SIGCONT);
 
     /// <summary>SIGTERM and a clean end.</summary>
     /// <returns>Null, or what went wrong.</returns>
     public async Task<string?> StopAsync()
     {
         GoDown();
-        Signal(SigTerm);
+        _process?.Signal(PosixSignal.SIGTERM);
         using var patience = new CancellationTokenSource(Patience);
         try
         {
@@ -211,18 +210,7 @@ internal sealed partial class BrokerUnderTest : IAsyncDisposable
         }
     }
 
-    private void Signal(int signal)
-    {
-        if (!HasEnded)
-        {
-            _ = Kill(_process!.Id, signal);
-        }
-    }
-
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private static TaskCompletionSource<int> NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int Kill(int pid, int signal);
 }

@@ -45,10 +45,8 @@ internal sealed class SmallDisk
     {
         Directory.CreateDirectory(folder);
         // In a session of its own, for a Ctrl-C of the terminal's would end it before the broker.
-        var start = new ProcessStartInfo("setsid") { RedirectStandardInput = true, RedirectStandardOutput = true };
         string[] arguments = ["unshare", "-m", "sh", "-c", canHang ? MountImage : Mount, folder, $"{megabytes}m"];
-        arguments.ToList().ForEach(start.ArgumentList.Add);
-        var keeper = Process.Start(start)!;
+        var keeper = Process.Start(new ProcessStartInfo("setsid", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         return await keeper.StandardOutput.ReadLineAsync() == "mounted" ? new SmallDisk(keeper, folder) : null;
     }
 
@@ -94,8 +92,7 @@ internal sealed class SmallDisk
     {
         if (keep)
         {
-            using var copy = Process.Start("cp", ["-a", $"{Seen}/.", _folder]);
-            await copy.WaitForExitAsync();
+            await Process.RunAsync("cp", ["-a", $"{Seen}/.", _folder]);
         }
 
         _keeper.StandardInput.Close();
