@@ -45,7 +45,10 @@ internal static class Installed
         const int CommandNotFound = 127;
         Require(run.ExitStatus.ExitCode != CommandNotFound, "java is not installed (Debian: default-jdk-headless)");
         Assert.True(run.ExitStatus.ExitCode == 0, run.StandardError);
-        return [.. run.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t'))];
+        return
+        [
+            .. run.StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split('\t')),
+        ];
     }
 
     // The default is that of eng/kafka/run-class.sh.
@@ -62,7 +65,8 @@ internal static class Installed
         var folder = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(folder, "FlyMQ.slnx")))
         {
-            folder = Path.GetDirectoryName(folder) ?? throw new IOException("FlyMQ.slnx is in no folder above the tests");
+            folder = Path.GetDirectoryName(folder)
+                ?? throw new IOException("FlyMQ.slnx is in no folder above the tests");
         }
 
         return folder;

@@ -33,14 +33,7 @@ internal static class ClusterCells
             },
             new BareCell("bare", "journal and segments without a broker, one copy", 1),
             new ClusterProduceCell("1000p", "64 KiB batches, 1,000 partitions", Large with { Partitions = 1000 }),
-            new ProducerPerformanceCell(
-                "java",
-                "Java producer: idempotence, lz4, TLS",
-                Large with
-                {
-                    Partitions = 12,
-                }
-            ),
+            new ProducerPerformanceCell("java", "Java producer: idempotence, lz4, TLS", Large with { Partitions = 12 }),
             new CatchUpCell("catch-up", "an empty replica catches up", Large with { Partitions = 12 }),
         ];
 }

@@ -28,17 +28,52 @@ public sealed class FixedCommandLines
 
     private static readonly Row[] Rows =
     [
-        new("flymq-cli audit list", "list", "list --type topic", "", text => text.Contains(" cluster.join ", StringComparison.Ordinal) && text.Contains(" auth.failure ", StringComparison.Ordinal)),
-        new("flymq-cli audit query --user admin --type auth.failure --start 2026-01-01T00:00:00Z", "2026-", "2126-", "", text => Lines(text) is [_, var only] && only.Contains("auth.failure  admin", StringComparison.Ordinal)),
-        new("flymq-cli audit export --format json --output /var/log/flymq-audit.json", "--format json", "--format csv", "/var/log/flymq-audit.json", text => text.StartsWith('[') && Parse(text).EnumerateArray().Any(e => e.Text("type") == "cluster.join")),
-        new("curl -u admin:password \"http://localhost:8080/api/v1/audit/events?type=auth.failure&limit=100\"", "auth.failure", "auth.success", "", text => Parse(text).GetProperty("events").EnumerateArray().Select(e => $"{e.Text("type")} {e.Text("user")}").ToList() is ["auth.failure anna", "auth.failure admin"]),
+        new("flymq-cli audit list", "list", "list --type topic", "", text =>
+            text.Contains(" cluster.join ", StringComparison.Ordinal)
+            && text.Contains(" auth.failure ", StringComparison.Ordinal)
+        ),
         new(
-            "curl -u admin:password \"http://localhost:8080/api/v1/audit/export?format=csv\" > audit.csv", "format=csv", "format=json", "audit.csv",
-            text => text.StartsWith("id,timestamp,type,user,client_ip,resource,action,result,details,node_id,seq,prev,hash\r\n", StringComparison.Ordinal) && text.Contains(",cluster.join,", StringComparison.Ordinal)),
+            "flymq-cli audit query --user admin --type auth.failure --start 2026-01-01T00:00:00Z",
+            "2026-",
+            "2126-",
+            "",
+            text => Lines(text) is [_, var only] && only.Contains("auth.failure  admin", StringComparison.Ordinal)
+        ),
+        new(
+            "flymq-cli audit export --format json --output /var/log/flymq-audit.json",
+            "--format json",
+            "--format csv",
+            "/var/log/flymq-audit.json",
+            text => text.StartsWith('[') && Parse(text).EnumerateArray().Any(e => e.Text("type") == "cluster.join")
+        ),
+        new(
+            "curl -u admin:password \"http://localhost:8080/api/v1/audit/events?type=auth.failure&limit=100\"",
+            "auth.failure",
+            "auth.success",
+            "",
+            text =>
+                Parse(text)
+                    .GetProperty("events")
+                    .EnumerateArray()
+                    .Select(e => $"{e.Text("type")} {e.Text("user")}")
+                    .ToList()
+                    is ["auth.failure anna", "auth.failure admin"]
+        ),
+        new(
+            "curl -u admin:password \"http://localhost:8080/api/v1/audit/export?format=csv\" > audit.csv",
+            "format=csv",
+            "format=json",
+            "audit.csv",
+            text =>
+                text.StartsWith(
+                    "id,timestamp,type,user,client_ip,resource,action,result,details,node_id,seq,prev,hash\r\n",
+                    StringComparison.Ordinal
+                ) && text.Contains(",cluster.join,", StringComparison.Ordinal)
+        ),
         // Shippers such as Filebeat read this file.
-        new(
-            $"cat {Trail}", "audit.log", "audit.json", "",
-            text => text.Length > 0 && Lines(text).All(line => Parse(line).Text("type") is not null)),
+        new($"cat {Trail}", "audit.log", "audit.json", "", text =>
+            text.Length > 0 && Lines(text).All(line => Parse(line).Text("type") is not null)
+        ),
     ];
 
     [Fact]
@@ -48,33 +83,66 @@ public sealed class FixedCommandLines
         Programs.Require("curl");
         Programs.Require("ip");
         Assert.SkipWhen(
-            new[] { SuiteEnvironment.RepositoryRoot, Path.GetTempPath() }.Any(path => path.StartsWith("/var/", StringComparison.Ordinal)), "the test hides /var, and the checkout or the temporary folder is in it");
+            new[] { SuiteEnvironment.RepositoryRoot, Path.GetTempPath() }.Any(path =>
+                path.StartsWith("/var/", StringComparison.Ordinal)
+            ),
+            "the test hides /var, and the checkout or the temporary folder is in it"
+        );
         var script = new StringBuilder(Start);
         foreach (var (number, row) in Rows.Index())
         {
             Assert.Contains(row.Word, row.Command, StringComparison.Ordinal);
-            script.Append(row.Script(row.Command, $"{number}.verbatim")).Append(row.Script(row.Command.Replace(row.Word, row.OtherWord, StringComparison.Ordinal) + " || true", $"{number}.changed"));
+            script
+                .Append(row.Script(row.Command, $"{number}.verbatim"))
+                .Append(
+                    row.Script(
+                        row.Command.Replace(row.Word, row.OtherWord, StringComparison.Ordinal) + " || true",
+                        $"{number}.changed"
+                    )
+                );
         }
 
         var folder = Directory.CreateTempSubdirectory("flymq-audit-");
         try
         {
-            (await ProgramRun.OfAsync(
-                Programs.Require("unshare"),
-                ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc", "--kill-child", "bash", "-euo", "pipefail", "-c", script.ToString()],
-                limit: AdminRequests.Patience,
-                folder: folder.FullName,
-                environment: new Dictionary<string, string>
-                {
-                    ["PATH"] = $"{FlyMQCli.Folder}:{Path.GetDirectoryName(SuiteEnvironment.FlyMQBinary)}:{Environment.GetEnvironmentVariable("PATH")}", ["TMPDIR"] = folder.FullName,
-                })).Succeeded();
+            (
+                await ProgramRun.OfAsync(
+                    Programs.Require("unshare"),
+                    [
+                        "--map-root-user",
+                        "--net",
+                        "--pid",
+                        "--fork",
+                        "--mount-proc",
+                        "--kill-child",
+                        "bash",
+                        "-euo",
+                        "pipefail",
+                        "-c",
+                        script.ToString(),
+                    ],
+                    limit: AdminRequests.Patience,
+                    folder: folder.FullName,
+                    environment: new Dictionary<string, string>
+                    {
+                        ["PATH"] =
+                            $"{FlyMQCli.Folder}:{Path.GetDirectoryName(SuiteEnvironment.FlyMQBinary)}:{Environment.GetEnvironmentVariable("PATH")}",
+                        ["TMPDIR"] = folder.FullName,
+                    }
+                )
+            ).Succeeded();
             Assert.All(Rows, (row, number) =>
             {
-                var (verbatim, changed) = (File.ReadAllText($"{folder.FullName}/{number}.verbatim"), File.ReadAllText($"{folder.FullName}/{number}.changed"));
+                var (verbatim, changed) = (
+                    File.ReadAllText($"{folder.FullName}/{number}.verbatim"),
+                    File.ReadAllText($"{folder.FullName}/{number}.changed")
+                );
                 Assert.True(row.Holds(verbatim), verbatim);
                 Assert.False(row.Holds(changed), changed);
             });
-            Assert.Empty(Secrets.ShownBy(Path.Combine(folder.FullName, "log"), Path.Combine(folder.FullName, "var/lib/flymq")));
+            Assert.Empty(
+                Secrets.ShownBy(Path.Combine(folder.FullName, "log"), Path.Combine(folder.FullName, "var/lib/flymq"))
+            );
         }
         finally
         {
@@ -85,7 +153,9 @@ public sealed class FixedCommandLines
     [Fact]
     public void The_example_for_Filebeat_reads_the_trail()
     {
-        var example = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/filebeat/filebeat-flymq.yml"));
+        var example = File.ReadAllText(
+            Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/filebeat/filebeat-flymq.yml")
+        );
         Assert.Contains($"- {Trail}\n", example, StringComparison.Ordinal);
         // By default Filebeat ignores a file below 1 KiB, and a quiet day's trail is smaller.
         Assert.Contains("    prospector.scanner.fingerprint.length: 64\n", example, StringComparison.Ordinal);
@@ -98,8 +168,15 @@ public sealed class FixedCommandLines
     /// <param name="Word">The part of the command that <paramref name="OtherWord"/> replaces in the second run.</param>
     /// <param name="OutputFile">The file that the command writes; empty for its standard output.</param>
     /// <param name="Holds">Whether the output is what the command promises.</param>
-    private sealed record Row(string Command, string Word, string OtherWord, string OutputFile, Func<string, bool> Holds)
+    private sealed record Row(
+        string Command,
+        string Word,
+        string OtherWord,
+        string OutputFile,
+        Func<string, bool> Holds
+    )
     {
-        public string Script(string command, string keptIn) => $"{{\n{command}\n}} > {keptIn}\n" + (OutputFile.Length == 0 ? "" : $"mv {OutputFile} {keptIn}\n");
+        public string Script(string command, string keptIn) =>
+            $"{{\n{command}\n}} > {keptIn}\n" + (OutputFile.Length == 0 ? "" : $"mv {OutputFile} {keptIn}\n");
     }
 }

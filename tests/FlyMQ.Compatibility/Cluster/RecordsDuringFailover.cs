@@ -110,7 +110,10 @@ public sealed class RecordsDuringFailover : IAsyncLifetime
             await _cluster[3].KillAsync();
             _cluster[2].Wake();
 
-            Assert.Equal(($"Wrote 300 records to {Topic}.\n", ""), await process.ReadAllTextAsync().WaitAsync(Patience));
+            Assert.Equal(
+                ($"Wrote 300 records to {Topic}.\n", ""),
+                await process.ReadAllTextAsync().WaitAsync(Patience)
+            );
         }
         finally
         {

@@ -44,5 +44,10 @@ internal static class FixedMetrics
 
     /// <summary>The metrics that a page of the manual describes: the first cells of its tables.</summary>
     public static IReadOnlyList<string> NamesIn(string markdown) =>
-        [.. markdown.Split('\n').Where(line => line.StartsWith("| `flymq_", StringComparison.Ordinal)).Select(line => NameOf(line.Split('`')[1]))];
+        [
+            .. markdown
+                .Split('\n')
+                .Where(line => line.StartsWith("| `flymq_", StringComparison.Ordinal))
+                .Select(line => NameOf(line.Split('`')[1])),
+        ];
 }

@@ -12,13 +12,23 @@ public sealed class FixedSpans
 
     private static readonly string[] Spans =
     [
-        "flymq.commit", "flymq.consume", "flymq.fetch", "flymq.produce", "flymq.raft.append_entries", "flymq.storage.append", "flymq.storage.read",
+        "flymq.commit",
+        "flymq.consume",
+        "flymq.fetch",
+        "flymq.produce",
+        "flymq.raft.append_entries",
+        "flymq.storage.append",
+        "flymq.storage.read",
     ];
 
     // A backend keeps the type that it saw first.
     private static readonly (string Name, Type Type)[] Attributes =
     [
-        ("flymq.group_id", typeof(string)), ("flymq.message_size", typeof(long)), ("flymq.offset", typeof(long)), ("flymq.partition", typeof(long)), ("flymq.topic", typeof(string)),
+        ("flymq.group_id", typeof(string)),
+        ("flymq.message_size", typeof(long)),
+        ("flymq.offset", typeof(long)),
+        ("flymq.partition", typeof(long)),
+        ("flymq.topic", typeof(string)),
     ];
 
     // Sampled requests of other APIs may add these.
@@ -35,18 +45,34 @@ public sealed class FixedSpans
         try
         {
             var file = Path.Combine(folder.FullName, "flymq.json");
-            await File.WriteAllTextAsync(file, $$"""
+            await File.WriteAllTextAsync(
+                file,
+                $$"""
                 { "observability": { "tracing": { "enabled": true, "endpoint": "localhost:{{port}}", "sample_rate": 0.1, "service_name": "flymq" } } }
-                """);
-            await using var broker = await BrokerProcess.StartAsync(new BrokerSettings
-            {
-                FlyMQ = new Dictionary<string, string> { ["config"] = file, ["observability.tracing.batch_delay_ms"] = "100" },
-            });
+                """
+            );
+            await using var broker = await BrokerProcess.StartAsync(
+                new BrokerSettings
+                {
+                    FlyMQ = new Dictionary<string, string>
+                    {
+                        ["config"] = file,
+                        ["observability.tracing.batch_delay_ms"] = "100",
+                    },
+                }
+            );
             await UseAsync(broker, receiver);
             Assert.Equal(Spans, receiver.Spans.Select(s => s.Name).Except(FurtherNames).Order(StringComparer.Ordinal));
-            var attributes = receiver.Spans.SelectMany(s => s.Attributes)
+            var attributes = receiver
+                .Spans.SelectMany(s => s.Attributes)
                 .Where(a => a.Key.StartsWith("flymq.", StringComparison.Ordinal) && !FurtherNames.Contains(a.Key));
-            Assert.Equal(Attributes, attributes.Select(a => (a.Key, a.Value.GetType())).Distinct().OrderBy(a => a.Key, StringComparer.Ordinal));
+            Assert.Equal(
+                Attributes,
+                attributes
+                    .Select(a => (a.Key, a.Value.GetType()))
+                    .Distinct()
+                    .OrderBy(a => a.Key, StringComparer.Ordinal)
+            );
             Assert.All(receiver.Spans, s => Assert.Equal("flymq", s.Resource["service.name"]));
         }
         finally
@@ -60,7 +86,11 @@ public sealed class FixedSpans
     [InlineData("OTEL_PROPAGATORS=none")]
     [InlineData("OTEL_SDK_DISABLED=true", "enabled", "true")]
     [Trait("long", "observability")]
-    public async Task The_variables_of_OpenTelemetry_are_enough_and_no_stronger_than_our_keys(string variable, string? key = null, string? value = null)
+    public async Task The_variables_of_OpenTelemetry_are_enough_and_no_stronger_than_our_keys(
+        string variable,
+        string? key = null,
+        string? value = null
+    )
     {
         SuiteEnvironment.OnlyFlyMQ();
         Librdkafka.EnsureLoaded();
@@ -68,14 +98,22 @@ public sealed class FixedSpans
         await using var receiver = await OtlpReceiver.StartAsync(port);
         await using var broker = await TracedBroker.StartInAsync(
             [
-                variable, string.Create(CultureInfo.InvariantCulture, $"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{port}"), "OTEL_SERVICE_NAME=of-the-environment",
-                "OTEL_TRACES_SAMPLER=always_on", "OTEL_BSP_SCHEDULE_DELAY=50", "OTEL_EXPORTER_OTLP_HEADERS=api-key=a%20b",
+                variable,
+                string.Create(CultureInfo.InvariantCulture, $"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{port}"),
+                "OTEL_SERVICE_NAME=of-the-environment",
+                "OTEL_TRACES_SAMPLER=always_on",
+                "OTEL_BSP_SCHEDULE_DELAY=50",
+                "OTEL_EXPORTER_OTLP_HEADERS=api-key=a%20b",
             ],
-            key is null ? [] : [(key, value!)]);
+            key is null ? [] : [(key, value!)]
+        );
         await broker.CreateTopicAsync("orders");
         using var producer = new TracedClient(broker);
         await producer.SendAsync("orders", 0, traceParent: null);
-        Assert.Equal("of-the-environment", (await receiver.SpanAsync("the produce", s => s.Name == "flymq.produce")).Resource["service.name"]);
+        Assert.Equal(
+            "of-the-environment",
+            (await receiver.SpanAsync("the produce", s => s.Name == "flymq.produce")).Resource["service.name"]
+        );
         Assert.All(receiver.Requests, r => Assert.Equal("a b", r.Headers["api-key"]));
     }
 
@@ -91,12 +129,27 @@ public sealed class FixedSpans
         }
 
         using var producer = new TracedClient(broker);
-        using var consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig
-        {
-            BootstrapServers = broker.Address, GroupId = "readers", ClientId = "reader", EnableAutoCommit = false, AutoOffsetReset = AutoOffsetReset.Earliest,
-        }).SetLogHandler((_, _) => { }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig
+            {
+                BootstrapServers = broker.Address,
+                GroupId = "readers",
+                ClientId = "reader",
+                EnableAutoCommit = false,
+                AutoOffsetReset = AutoOffsetReset.Earliest,
+            }
+        ).SetLogHandler((_, _) => { }).Build();
         consumer.Subscribe("orders-0");
-        while (!new[] { "flymq.produce", "flymq.storage.append", "flymq.consume", "flymq.storage.read", "flymq.commit" }.All(name => Has(receiver, name, underAnother: false)))
+        while (
+            !new[]
+            {
+                "flymq.produce",
+                "flymq.storage.append",
+                "flymq.consume",
+                "flymq.storage.read",
+                "flymq.commit",
+            }.All(name => Has(receiver, name, underAnother: false))
+        )
         {
             limit.Token.ThrowIfCancellationRequested();
             await producer.SendAsync("orders-0", 0, traceParent: null);
@@ -107,5 +160,6 @@ public sealed class FixedSpans
         consumer.Close();
     }
 
-    private static bool Has(OtlpReceiver receiver, string name, bool underAnother) => receiver.Spans.Any(s => s.Name == name && (!underAnother || s.ParentId.Length > 0));
+    private static bool Has(OtlpReceiver receiver, string name, bool underAnother) =>
+        receiver.Spans.Any(s => s.Name == name && (!underAnother || s.ParentId.Length > 0));
 }

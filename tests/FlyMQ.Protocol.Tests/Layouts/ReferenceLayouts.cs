@@ -8,7 +8,11 @@ namespace FlyMQ.Protocol.Tests.Layouts;
 internal static class ReferenceLayouts
 {
     private const string ClientsJar = "kafka-clients";
-    private static readonly JsonDocumentOptions WithComments = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+    private static readonly JsonDocumentOptions WithComments = new()
+    {
+        CommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+    };
 
     public static short ApiKeyOf(string message, string jar = ClientsJar)
     {
@@ -25,11 +29,19 @@ internal static class ReferenceLayouts
         var valid = Range(root.GetProperty("validVersions").GetString()!, short.MaxValue)!.Value;
         var flexible = Range(root.GetProperty("flexibleVersions").GetString()!, valid.To);
         var structs = root.TryGetProperty("commonStructs", out var common)
-            ? common.EnumerateArray().ToDictionary(s => s.GetProperty("name").GetString()!, s => s.GetProperty("fields"))
+            ? common
+                .EnumerateArray()
+                .ToDictionary(s => s.GetProperty("name").GetString()!, s => s.GetProperty("fields"))
             : [];
         var unstable = root.TryGetProperty("latestVersionUnstable", out var latest) && latest.GetBoolean();
         return new MessageLayout(
-            message, valid.From, valid.To, flexible?.From ?? short.MaxValue, unstable, Fields(root.GetProperty("fields"), structs, valid));
+            message,
+            valid.From,
+            valid.To,
+            flexible?.From ?? short.MaxValue,
+            unstable,
+            Fields(root.GetProperty("fields"), structs, valid)
+        );
     }
 
     private static JsonDocument Read(string jar, string message)
@@ -43,10 +55,17 @@ internal static class ReferenceLayouts
         return JsonDocument.Parse(json, WithComments);
     }
 
-    private static List<FieldLayout> Fields(JsonElement fields, Dictionary<string, JsonElement> structs, (short From, short To) valid) =>
-        fields.EnumerateArray().Select(f => Field(f, structs, valid)).ToList();
+    private static List<FieldLayout> Fields(
+        JsonElement fields,
+        Dictionary<string, JsonElement> structs,
+        (short From, short To) valid
+    ) => fields.EnumerateArray().Select(f => Field(f, structs, valid)).ToList();
 
-    private static FieldLayout Field(JsonElement field, Dictionary<string, JsonElement> structs, (short From, short To) valid)
+    private static FieldLayout Field(
+        JsonElement field,
+        Dictionary<string, JsonElement> structs,
+        (short From, short To) valid
+    )
     {
         var type = field.GetProperty("type").GetString()!;
         var isList = type.StartsWith("[]", StringComparison.Ordinal);
@@ -57,10 +76,15 @@ internal static class ReferenceLayouts
         // Some fields were nullable only in versions that Kafka has withdrawn.
         nullable = nullable?.To < valid.From ? null : nullable;
         int? tag = field.TryGetProperty("tag", out var t) ? t.GetInt32() : null;
-        var nested = !isStruct ? [] : Fields(field.TryGetProperty("fields", out var own) ? own : structs[value], structs, valid);
+        var nested = !isStruct
+            ? []
+            : Fields(field.TryGetProperty("fields", out var own) ? own : structs[value], structs, valid);
         return new FieldLayout(
             // A few of Kafka's fields begin with a small letter. Our properties never do.
-            field.GetProperty("name").GetString() is [var first, .. var rest] ? char.ToUpperInvariant(first) + rest : "",
+            field.GetProperty("name").GetString()
+                is [var first, .. var rest]
+                ? char.ToUpperInvariant(first) + rest
+                : "",
             isStruct ? "struct" : value,
             isList,
             range.From,
@@ -69,19 +93,25 @@ internal static class ReferenceLayouts
             tag,
             Default(field, isNullable: nullable is not null),
             field.TryGetProperty("ignorable", out var i) && Truth(i),
-            nested);
+            nested
+        );
     }
 
     // A nullable field without a default in Kafka's definition has the default null here.
     private static string Default(JsonElement field, bool isNullable)
     {
-        var text = field.TryGetProperty("default", out var value) ? value.ToString() : isNullable ? "null" : "";
+        var text =
+            field.TryGetProperty("default", out var value) ? value.ToString()
+            : isNullable ? "null"
+            : "";
         return text switch
         {
             "0" or "false" or "False" => "",
             "null" when !isNullable => "",
             "True" => "true",
-            _ when text.StartsWith("0x", StringComparison.Ordinal) => Convert.ToInt64(text, 16).ToString(CultureInfo.InvariantCulture),
+            _ when text.StartsWith("0x", StringComparison.Ordinal) => Convert
+                .ToInt64(text, 16)
+                .ToString(CultureInfo.InvariantCulture),
             _ => text,
         };
     }

@@ -16,8 +16,12 @@ public sealed class ReferenceTests
         "OffsetCommitRequest.Topics.Partitions.CommitTimestamp int64 = -1 in 1",
     ];
 
-    public static TheoryData<string> Names => new(MessageCodec.All.Keys.Order(StringComparer.Ordinal)
-        .Where(name => MessageCodec.All[name].Type.Namespace != "FlyMQ.Protocol.Messages.Coordinator"));
+    public static TheoryData<string> Names =>
+        new(
+            MessageCodec
+                .All.Keys.Order(StringComparer.Ordinal)
+                .Where(name => MessageCodec.All[name].Type.Namespace != "FlyMQ.Protocol.Messages.Coordinator")
+        );
 
     [Theory, MemberData(nameof(Names))]
     public void A_declaration_says_what_Kafka_says_in_every_version(string name)
@@ -44,12 +48,22 @@ public sealed class ReferenceTests
     [Trait("long", "kafka")]
     public void Every_error_code_has_Kafkas_number_name_and_retriability()
     {
-        var rows = Installed.KafkaTable("errors")
-            .Select(row => (Code: (ErrorCode)short.Parse(row[0], CultureInfo.InvariantCulture), Name: row[1], Retriable: row[2] == "true"));
+        var rows = Installed
+            .KafkaTable("errors")
+            .Select(row =>
+                (
+                    Code: (ErrorCode)short.Parse(row[0], CultureInfo.InvariantCulture),
+                    Name: row[1],
+                    Retriable: row[2] == "true"
+                )
+            );
 
         Assert.Equal(
             rows.OrderBy(r => r.Code),
-            Enum.GetValues<ErrorCode>().Select(code => (Code: code, Name: code.KafkaName(), Retriable: code.IsRetriable())).OrderBy(r => r.Code));
+            Enum.GetValues<ErrorCode>()
+                .Select(code => (Code: code, Name: code.KafkaName(), Retriable: code.IsRetriable()))
+                .OrderBy(r => r.Code)
+        );
     }
 
     [Fact]

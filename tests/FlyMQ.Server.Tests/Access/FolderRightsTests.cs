@@ -80,7 +80,9 @@ public sealed class FolderRightsTests : IDisposable
     private static void Open(string folder) => File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
 
     private static async Task<string> OutputOfAsync(string program, params string[] arguments) =>
-        (await Process.RunAndCaptureTextAsync(program, arguments, TestContext.Current.CancellationToken)).StandardOutput.Trim();
+        (
+            await Process.RunAndCaptureTextAsync(program, arguments, TestContext.Current.CancellationToken)
+        ).StandardOutput.Trim();
 
     /// <summary>The last digit of a folder's mode.</summary>
     private int OthersOf(string name) => (int)File.GetUnixFileMode(Path.Combine(Data, name)) & 7;

@@ -11,7 +11,8 @@ public sealed class MetricFamiliesTests
     [Fact]
     public void The_fixed_metrics_are_declared_with_their_types_and_labels()
     {
-        var declared = typeof(MetricFamilies).GetFields(BindingFlags.Public | BindingFlags.Static)
+        var declared = typeof(MetricFamilies)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
             .Select(f => (MetricFamily)f.GetValue(null)!)
             .Select(f => FixedMetrics.Describe(f.Name, f.Labels, f.Type.ToString()));
         Assert.Equal(FixedMetrics.All, declared.Order(StringComparer.Ordinal));
@@ -22,9 +23,17 @@ public sealed class MetricFamiliesTests
     {
         var documented = FixedMetrics.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         // Wherever a section declares them.
-        var declared = typeof(MetricFamily).Assembly.GetTypes().Concat(typeof(AdminSection).Assembly.GetTypes())
-            .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly))
-            .Where(f => f.FieldType == typeof(MetricFamily)).Select(f => ((MetricFamily)f.GetValue(null)!).Name).ToList();
+        var declared = typeof(MetricFamily)
+            .Assembly.GetTypes()
+            .Concat(typeof(AdminSection).Assembly.GetTypes())
+            .SelectMany(t =>
+                t.GetFields(
+                    BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly
+                )
+            )
+            .Where(f => f.FieldType == typeof(MetricFamily))
+            .Select(f => ((MetricFamily)f.GetValue(null)!).Name)
+            .ToList();
         Assert.Equal(declared.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));
     }
 }

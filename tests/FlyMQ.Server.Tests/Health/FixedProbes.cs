@@ -14,7 +14,10 @@ internal static class FixedProbes
     private static YamlNode Probe(string path, int seconds) =>
         new YamlMappingNode
         {
-            { "httpGet", new YamlMappingNode { { "path", path }, { "port", "9095" } } },
+            {
+                "httpGet",
+                new YamlMappingNode { { "path", path }, { "port", "9095" } }
+            },
             { "initialDelaySeconds", $"{seconds}" },
             { "periodSeconds", $"{seconds}" },
         };
