@@ -80,9 +80,18 @@ public sealed class ProtobufPeerTests
         }
     }
 
+    // Google.Protobuf.Tools, which FlyMQ's files come from, lacks these.
+    private static readonly string[] NotInGooglesPackage =
+    [
+        "google/protobuf/cpp_file_options.proto",
+        "google/protobuf/cpp_options.proto",
+        "google/protobuf/json_enumvalue_options.proto",
+        "google/protobuf/json_options.proto",
+    ];
+
     [Fact]
     public void Each_of_its_files_for_which_serializers_send_no_reference_is_built_in() =>
-        Assert.All(Paths.Where(BuiltInImports.Covers), path =>
+        Assert.All(Paths.Where(BuiltInImports.Covers).Except(NotInGooglesPackage), path =>
         {
             var ours = (ProtobufSchema)Some.Exactly(SchemaFormat.Protobuf, BuiltInImports.TextOf(path)!);
 
