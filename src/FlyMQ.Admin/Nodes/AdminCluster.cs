@@ -1,6 +1,5 @@
-using System.Buffers;
-using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using FlyMQ.Admin.Http;
 using FlyMQ.Admin.Registry;
 using FlyMQ.Broker;
@@ -21,10 +20,26 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     private static readonly TimeSpan TrailWait = TimeSpan.FromMinutes(5);
 
+    // These calls end when the node is fenced, or the caller gives up.
+    private static readonly NodeCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Forward = NodeCall.Raw(
+        NodeApi.AdminRequest,
+        Timeout.InfiniteTimeSpan
+    );
+
+    private static readonly NodeCall<ReportRequest, NodeReport> Report = new(
+        NodeApi.AdminReport,
+        Json(NodeJson.Default.ReportRequest),
+        Json(NodeJson.Default.NodeReport)
+    )
+    {
+        Limit = Timeout.InfiniteTimeSpan,
+        RunsInPool = true,
+    };
+
     private readonly History _history;
     private readonly NodeReporter _reporter;
     private readonly AdminEvents _events;
-    private readonly ConcurrentDictionary<int, IMultiplexedConnection> _peers = [];
+    private readonly NodeCalls _calls;
     private readonly IAsyncDisposable? _sweeper;
 
     /// <param name="trail">Null without an audit trail.</param>
@@ -40,11 +55,12 @@ internal sealed class AdminCluster : IAsyncDisposable
         (Backend, _events, HasTrail) = (backend, events, trail is not null);
         _history = new History(backend, events);
         _reporter = new NodeReporter(backend, watch, _history, trail);
-        if (backend.Parts.Nodes is { } nodes)
+        _calls = new NodeCalls(NodeId, backend.Parts.Nodes, backend.Parts.Time);
+        if (backend.Parts.Nodes is not null)
         {
             _sweeper = startSweeper(backend.Parts, events);
-            nodes.Serve(NodeApi.AdminRequest, new ForwardedRequests(backend).HandleAsync);
-            nodes.Serve(NodeApi.AdminReport, HandleReportAsync);
+            _calls.Serve(Forward, new ForwardedRequests(backend).HandleAsync);
+            _calls.Serve(Report, (request, caller) => new(_reporter.ReportAsync(request, caller.Abandoned)));
         }
     }
 
@@ -67,15 +83,15 @@ internal sealed class AdminCluster : IAsyncDisposable
 
     /// <inheritdoc cref="AdminBackend.ServeAsync"/>
     /// <exception cref="IOException">The node did not answer. It may have acted on the request.</exception>
-    public Task<byte[]> SendAsync(
+    public async Task<byte[]> SendAsync(
         int node,
         ClientInfo caller,
         ReadOnlyMemory<byte> request,
         CancellationToken aborted
     ) =>
         node == NodeId
-            ? Backend.ServeAsync(caller, request, aborted)
-            : AskAsync(node, NodeApi.AdminRequest, ForwardedRequests.Encode(caller, request), aborted);
+            ? await Backend.ServeAsync(caller, request, aborted)
+            : (await AskAsync(Forward, node, ForwardedRequests.Encode(caller, request), aborted)).ToArray();
 
     public Task<(List<NodeReport> Answers, List<int> Missing)> ReportsAsync(
         ReportRequest request,
@@ -139,32 +155,25 @@ internal sealed class AdminCluster : IAsyncDisposable
         await (_sweeper?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _history.DisposeAsync();
         await Backend.DisposeAsync();
-        foreach (var peer in _peers.Values)
-        {
-            peer.Dispose();
-        }
+        _calls.Dispose();
     }
 
-    private async Task<NodeReport> AskForReportAsync(int node, ReportRequest request, CancellationToken bound)
-    {
-        if (node == NodeId)
-        {
-            return await _reporter.ReportAsync(request, bound);
-        }
+    private static NodeEncoding<T> Json<T>(JsonTypeInfo<T> type) =>
+        new(
+            value => JsonSerializer.SerializeToUtf8Bytes(value, type),
+            bytes => JsonSerializer.Deserialize(bytes.Span, type)!
+        );
 
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(request, NodeJson.Default.ReportRequest);
-        var answer = await AskAsync(node, NodeApi.AdminReport, bytes, bound);
-        return JsonSerializer.Deserialize(answer, NodeJson.Default.NodeReport)!;
-    }
+    private Task<NodeReport> AskForReportAsync(int node, ReportRequest request, CancellationToken bound) =>
+        node == NodeId ? _reporter.ReportAsync(request, bound) : AskAsync(Report, node, request, bound);
 
-    private async Task<byte[]> AskAsync(
+    private async Task<TAnswer> AskAsync<TRequest, TAnswer>(
+        NodeCall<TRequest, TAnswer> call,
         int node,
-        NodeApi api,
-        ReadOnlyMemory<byte> request,
+        TRequest request,
         CancellationToken cancellation
     )
     {
-        var peer = _peers.GetOrAdd(node, Backend.Parts.Nodes!.Multiplex);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // A node that hangs keeps its connections open, and others lead its partitions once it is fenced.
         await using var watch = TimeProvider.System.CreateTimer(
@@ -176,9 +185,10 @@ internal sealed class AdminCluster : IAsyncDisposable
         try
         {
             // The answer may arrive on a thread that polls sockets.
-            var answer = await peer.AskAsync(api, request, bound.Token)
+            return await _calls
+                .AskAsync(call, node, request, bound.Token)
+                .AsTask()
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            return answer.ToArray();
         }
         catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
         {
@@ -195,13 +205,4 @@ internal sealed class AdminCluster : IAsyncDisposable
     }
 
     private bool IsFenced(int node) => Backend.Parts.Metadata.Image.BrokerOrNull(node) is not { Fenced: false };
-
-    private async ValueTask HandleReportAsync(INodePeer peer, ReadOnlyMemory<byte> bytes, IBufferWriter<byte> answer)
-    {
-        // The caller may be a thread that polls sockets.
-        await Task.Yield();
-        var request = JsonSerializer.Deserialize(bytes.Span, NodeJson.Default.ReportRequest)!;
-        var report = await _reporter.ReportAsync(request, peer.Closed);
-        answer.Write(JsonSerializer.SerializeToUtf8Bytes(report, NodeJson.Default.NodeReport));
-    }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using FlyMQ.Broker;
@@ -40,7 +39,7 @@ internal sealed class ForwardedRequests(AdminBackend backend)
         return (user, remote, listener, bytes.AsMemory((int)reader.BaseStream.Position));
     }
 
-    public async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
+    public async ValueTask<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> request, NodeCaller node)
     {
         var (user, remote, listener, frame) = Decode(request.ToArray());
         if (!_callers.TryRemove((user, remote), out var caller))
@@ -53,12 +52,13 @@ internal sealed class ForwardedRequests(AdminBackend backend)
             };
         }
 
-        answer.Write(await backend.ServeAsync(caller, frame, peer.Closed));
+        var answer = await backend.ServeAsync(caller, frame, node.Abandoned);
         if (_callers.Count >= MaxCallers)
         {
             _callers.Clear();
         }
 
         _callers[(user, remote)] = caller;
+        return answer;
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Nodes;
@@ -15,7 +14,10 @@ internal sealed class MembershipAudit
     /// <summary>A command that timed out may still be committed. The oldest are forgotten beyond this number.</summary>
     private const int MaxExpected = 256;
 
-    private static readonly TimeSpan HandoverWait = TimeSpan.FromSeconds(2);
+    private static readonly NodeCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> RecordLeave = NodeCall.Raw(
+        NodeApi.RecordLeave,
+        TimeSpan.FromSeconds(2)
+    );
 
     private readonly int _nodeId;
     private readonly INodeNetwork _nodes;
@@ -29,7 +31,11 @@ internal sealed class MembershipAudit
         (_nodeId, _nodes, _trail, _time) = (nodeId, nodes, trail, time);
         if (trail is not NoAuditTrail)
         {
-            nodes.Serve(NodeApi.RecordLeave, HandleAsync);
+            NodeCalls.Serve(nodes, RecordLeave, (_, caller) =>
+            {
+                trail.Record(ShutdownOf(caller.NodeId));
+                return default;
+            });
         }
     }
 
@@ -92,22 +98,16 @@ internal sealed class MembershipAudit
 
     private async Task<bool> TryHandOverAsync(int witness)
     {
-        using var connection = _nodes.Connect(witness);
-        using var timeout = new CancellationTokenSource(HandoverWait, _time);
         try
         {
-            await connection.AskAsync(NodeApi.RecordLeave, default, timeout.Token).ConfigureAwait(false);
+            await NodeCalls
+                .AskOnceAsync(_nodes, _time, RecordLeave, witness, default, CancellationToken.None)
+                .ConfigureAwait(false);
             return true;
         }
-        catch (Exception error) when (error is IOException or OperationCanceledException)
+        catch (IOException)
         {
             return false;
         }
-    }
-
-    private ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
-    {
-        _trail.Record(ShutdownOf(peer.NodeId));
-        return ValueTask.CompletedTask;
     }
 }

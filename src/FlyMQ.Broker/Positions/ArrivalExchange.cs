@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Metadata;
@@ -12,17 +11,20 @@ namespace FlyMQ.Broker.Positions;
 /// that it has just copied would look new once it leads. The state belongs to the one caller of
 /// <see cref="LookAsync"/>.
 /// </summary>
-/// <param name="ask">Sends a request to a node.</param>
-internal sealed class ArrivalExchange(
-    int nodeId,
-    Arrivals arrivals,
-    Func<int, ReadOnlyMemory<byte>, CancellationToken, Task<byte[]>> ask,
-    PositionEvents events
-)
+internal sealed class ArrivalExchange(int nodeId, Arrivals arrivals, NodeCalls calls, PositionEvents events)
 {
     private const int PartitionsOfRequest = 1000,
         TopicIdBytes = 16,
         IdBytes = TopicIdBytes + sizeof(int);
+
+    private static readonly NodeCall<TopicIdPartition[], byte[]> Call = new(
+        NodeApi.ArrivalTimes,
+        new(ids => EncodeRequest(ids), bytes => [.. DecodeRequest(bytes)]),
+        new(shared => shared, bytes => bytes.ToArray())
+    )
+    {
+        Limit = ClusterPositions.AnswerLimit,
+    };
 
     /// <summary>Partitions in which this node was out of sync, each with its leader of that time.</summary>
     private readonly Dictionary<TopicIdPartition, int> _behind = [];
@@ -56,11 +58,8 @@ internal sealed class ArrivalExchange(
         return ids;
     }
 
-    public ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
-    {
-        answer.Write(arrivals.Share(DecodeRequest(request)));
-        return ValueTask.CompletedTask;
-    }
+    /// <summary>Answers the other nodes from now on.</summary>
+    public void Serve() => calls.Serve(Call, (ids, _) => new(arrivals.Share(ids) ?? []));
 
     /// <summary>Notes where this node is out of sync.</summary>
     public void Note(ClusterImage image)
@@ -127,7 +126,7 @@ internal sealed class ArrivalExchange(
     private async Task<bool> TryAdoptAsync(int node, TopicIdPartition[] ids, CancellationToken ending)
     {
         // A node that has only just started has no answer yet.
-        var shared = await ask(node, EncodeRequest(ids), ending).ConfigureAwait(false);
+        var shared = await calls.AskAsync(Call, node, ids, ending).ConfigureAwait(false);
         if (shared.Length > 0)
         {
             arrivals.Adopt(shared);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Coordinators;
@@ -15,15 +14,32 @@ namespace FlyMQ.Broker.Positions;
 /// </summary>
 internal sealed class ClusterPositions : IAsyncDisposable
 {
+    public static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a scrape or a member waits for a node that hangs and is not fenced yet.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>Without a message it only tries whether the node answers.</summary>
+    private static readonly NodeCall<PositionsMessage?, ReadOnlyMemory<byte>> Tell = new(
+        NodeApi.GroupPositions,
+        new(message => message?.Encode(), bytes => bytes.IsEmpty ? null : PositionsMessage.Decode(bytes.ToArray())),
+        NodeEncoding.Raw
+    )
+    {
+        Limit = AnswerLimit,
+        RunsInPool = true,
+    };
+
+    private static readonly NodeCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Refresh = NodeCall.Raw(
+        NodeApi.RefreshPositions,
+        AnswerLimit
+    );
 
     private readonly int _nodeId;
     private readonly INodeNetwork _nodes;
+    private readonly NodeCalls _calls;
     private readonly IMetadataQuorum _metadata;
     private readonly KnownGroups _known;
     private readonly TimeProvider _time;
@@ -50,14 +66,25 @@ internal sealed class ClusterPositions : IAsyncDisposable
     {
         (_nodeId, _nodes, _metadata, _known, _time, _events) = (nodeId, nodes, metadata, known, jobs.Time, events);
         _job = jobs.NewVital("positions of groups");
-        _arrivals = new ArrivalExchange(nodeId, arrivals, AskForArrivalsAsync, events);
+        _calls = new NodeCalls(nodeId, nodes, _time);
+        _arrivals = new ArrivalExchange(nodeId, arrivals, _calls, events);
         (_groups, _jobs, _linking) = (groups, jobs, new Rounds(_time));
         groups.Metrics.Relay = OnChanged;
-        nodes.Serve(NodeApi.GroupPositions, HandlePositionsAsync);
-        nodes.Serve(NodeApi.RefreshPositions, (peer, _, _) =>
-            new ValueTask(NextRoundAsync(peer.NodeId, link => link.Sending).WaitAsync(peer.Closed))
-        );
-        nodes.Serve(NodeApi.ArrivalTimes, _arrivals.HandleAsync);
+        _calls.Serve(Tell, (message, _) =>
+        {
+            if (message is not null)
+            {
+                known.Apply(message);
+            }
+
+            return default;
+        });
+        _calls.Serve(Refresh, async (_, caller) =>
+        {
+            await NextRoundAsync(caller.NodeId, link => link.Sending).WaitAsync(caller.Abandoned).ConfigureAwait(false);
+            return default;
+        });
+        _arrivals.Serve();
     }
 
     /// <summary>Called before this node can be in sync again.</summary>
@@ -97,8 +124,10 @@ internal sealed class ClusterPositions : IAsyncDisposable
         await _job.DisposeAsync().ConfigureAwait(false);
         foreach (var link in _links.Values)
         {
-            await link.DisposeAsync().ConfigureAwait(false);
+            await link.Job.DisposeAsync().ConfigureAwait(false);
         }
+
+        _calls.Dispose();
     }
 
     private async Task LinkAsync()
@@ -110,15 +139,13 @@ internal sealed class ClusterPositions : IAsyncDisposable
                 node,
                 _groups,
                 _metadata,
-                (message, ending) => DeliverAsync(node, message, ending),
+                (message, ending) => _calls.AskAsync(Tell, node, message, ending).AsTask(),
                 _events
             );
-            var connection = node == _nodeId ? null : _nodes.Connect(node);
             var link = _links[node] = new Link(
                 sender,
                 new Rounds(_time),
                 new Rounds(_time),
-                connection,
                 _jobs.NewVital($"positions with node {node}")
             );
             link.Job.Start("sending", ending => link.Sending.RunAsync(sender.SendAsync, Interval, ending));
@@ -130,7 +157,7 @@ internal sealed class ClusterPositions : IAsyncDisposable
 
         foreach (var gone in _links.Keys.Except(nodes))
         {
-            await _links[gone].DisposeAsync().ConfigureAwait(false);
+            await _links[gone].Job.DisposeAsync().ConfigureAwait(false);
             _links.TryRemove(gone, out _);
         }
     }
@@ -162,42 +189,15 @@ internal sealed class ClusterPositions : IAsyncDisposable
         }
     }
 
-    private async ValueTask HandlePositionsAsync(
-        INodePeer peer,
-        ReadOnlyMemory<byte> request,
-        IBufferWriter<byte> answer
-    )
-    {
-        if (!request.IsEmpty)
-        {
-            // The caller may be a thread that polls sockets.
-            await Task.Yield();
-            _known.Apply(PositionsMessage.Decode(request.ToArray()));
-        }
-    }
-
-    private async Task DeliverAsync(int node, PositionsMessage? message, CancellationToken ending)
-    {
-        if (_links[node].Connection is { } connection)
-        {
-            await AskAsync(connection, NodeApi.GroupPositions, message?.Encode(), ending).ConfigureAwait(false);
-        }
-        else if (message is not null)
-        {
-            _known.Apply(message);
-        }
-    }
-
     private async Task RefreshAsync(int node, Rounds rounds, CancellationToken ending)
     {
-        using var connection = _nodes.Connect(node);
         await rounds.RunAsync(AskOnceAsync, Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);
 
         async Task AskOnceAsync(CancellationToken token)
         {
             try
             {
-                await AskAsync(connection, NodeApi.RefreshPositions, default, token).ConfigureAwait(false);
+                await _calls.AskAsync(Refresh, node, default, token).ConfigureAwait(false);
             }
             catch (Exception error) when (!token.IsCancellationRequested)
             {
@@ -206,48 +206,7 @@ internal sealed class ClusterPositions : IAsyncDisposable
         }
     }
 
-    private async Task<byte[]> AskForArrivalsAsync(int node, ReadOnlyMemory<byte> request, CancellationToken ending)
-    {
-        using var connection = _nodes.Connect(node);
-        return await AskAsync(connection, NodeApi.ArrivalTimes, request, ending).ConfigureAwait(false);
-    }
-
-    private async Task<byte[]> AskAsync(
-        INodeConnection connection,
-        NodeApi api,
-        ReadOnlyMemory<byte> request,
-        CancellationToken ending
-    )
-    {
-        using var timeout = new CancellationTokenSource(AnswerTimeout, _time);
-        using var givenUp = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ending);
-        try
-        {
-            return (await connection.AskAsync(api, request, givenUp.Token).ConfigureAwait(false)).ToArray();
-        }
-        catch (IOException)
-        {
-            // A loop ends by cancellation alone.
-            ending.ThrowIfCancellationRequested();
-            throw;
-        }
-    }
-
     /// <param name="Sending">The rounds in which this node tells the other.</param>
     /// <param name="Refreshing">The rounds in which it asks the other to tell.</param>
-    /// <param name="Connection">Of the sender; null for this node itself.</param>
-    private sealed record Link(
-        PositionSender Sender,
-        Rounds Sending,
-        Rounds Refreshing,
-        INodeConnection? Connection,
-        Job Job
-    ) : IAsyncDisposable
-    {
-        public async ValueTask DisposeAsync()
-        {
-            await Job.DisposeAsync().ConfigureAwait(false);
-            Connection?.Dispose();
-        }
-    }
+    private sealed record Link(PositionSender Sender, Rounds Sending, Rounds Refreshing, Job Job);
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 

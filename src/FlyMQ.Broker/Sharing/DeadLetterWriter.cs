@@ -17,15 +17,21 @@ internal sealed class DeadLetterWriter : IDisposable
     /// <summary>A batch that is committed after this time is written twice.</summary>
     private const int CommitTimeoutMs = 20_000;
 
+    private static readonly NodeCall<WriteLetters, WrittenLetters> Write = NodeCall.Of<WriteLetters, WrittenLetters>(
+        NodeApi.WriteDeadLetters,
+        TimeSpan.FromMilliseconds(CommitTimeoutMs + 1000)
+    );
+
     private readonly ShareParts _parts;
     private readonly ITailMemory _tails;
-    private readonly LeaderCalls<WriteLetters, WrittenLetters> _calls;
+    private readonly NodeCalls _calls;
 
     public DeadLetterWriter(ShareParts parts, ITailMemory tails)
     {
         _parts = parts;
         _tails = tails;
-        _calls = new(parts, NodeApi.WriteDeadLetters, TimeSpan.FromMilliseconds(CommitTimeoutMs + 1000), AppendAsync);
+        _calls = parts.NewCalls();
+        _calls.Serve(Write, (letters, caller) => AppendAsync(letters, caller.Abandoned));
     }
 
     /// <summary>Writes the letters of the first records, as many as fit a batch.</summary>
@@ -59,7 +65,7 @@ internal sealed class DeadLetterWriter : IDisposable
             }
 
             var answer = await _calls
-                .AskAsync(_calls.LeaderOf(target), new WriteLetters(target, batch), abandoned)
+                .TryAskAsync(Write, _parts.LeaderOf(target), new WriteLetters(target, batch), abandoned)
                 .ConfigureAwait(false);
             if (answer?.Error is not (ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge) || maxBytes == 0)
             {

@@ -16,37 +16,38 @@ namespace FlyMQ.Broker.Sharing;
 /// </summary>
 internal sealed class ShareCoordinators : IDisposable
 {
-    /// <summary>About the time in which the cluster gives up a node that hangs.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly NodeCall<LoadShare, ShareAnswer> Load = NodeCall.Of<LoadShare, ShareAnswer>(
+        NodeApi.LoadShare
+    );
+    private static readonly NodeCall<StoreShare, ShareAnswer> Store = NodeCall.Of<StoreShare, ShareAnswer>(
+        NodeApi.StoreShare
+    );
 
     private static readonly ShareAnswer Unreached = new(ErrorCode.CoordinatorNotAvailable);
 
     private readonly IMetadataQuorum _metadata;
     private readonly GroupCoordinator _groups;
-    private readonly LeaderCalls<LoadShare, ShareAnswer> _loads;
-    private readonly LeaderCalls<StoreShare, ShareAnswer> _stores;
+    private readonly NodeCalls _calls;
 
     public ShareCoordinators(ShareParts parts, GroupCoordinator groups)
     {
         _metadata = parts.Metadata;
         _groups = groups;
-        _loads = new(parts, NodeApi.LoadShare, Timeout, ServeAsync);
-        _stores = new(parts, NodeApi.StoreShare, Timeout, ServeAsync);
+        _calls = parts.NewCalls();
+        _calls.Serve(Load, (load, caller) => ServeAsync(load, caller.Abandoned));
+        _calls.Serve(Store, (store, caller) => ServeAsync(store, caller.Abandoned));
     }
 
     public async ValueTask<ShareAnswer> LoadAsync(LoadShare load, CancellationToken abandoned) =>
         _groups.PartitionOf(load.Key.Group) is null
             ? new ShareAnswer(ErrorCode.GroupIdNotFound)
-            : await _loads.AskAsync(CoordinatorOf(load.Key), load, abandoned).ConfigureAwait(false) ?? Unreached;
+            : await _calls.TryAskAsync(Load, CoordinatorOf(load.Key), load, abandoned).ConfigureAwait(false)
+                ?? Unreached;
 
     public async ValueTask<ShareAnswer> StoreAsync(StoreShare store, CancellationToken abandoned) =>
-        await _stores.AskAsync(CoordinatorOf(store.Key), store, abandoned).ConfigureAwait(false) ?? Unreached;
+        await _calls.TryAskAsync(Store, CoordinatorOf(store.Key), store, abandoned).ConfigureAwait(false) ?? Unreached;
 
-    public void Dispose()
-    {
-        _loads.Dispose();
-        _stores.Dispose();
-    }
+    public void Dispose() => _calls.Dispose();
 
     private int CoordinatorOf(ShareKey key) =>
         _groups.PartitionOf(key.Group) is { } shard

@@ -10,26 +10,37 @@ namespace FlyMQ.Broker.Sharing;
 /// <summary>Asks the leaders of partitions what administrators and coordinators want of a share group. Any thread.</summary>
 internal sealed class ShareLeaders : IDisposable
 {
+    private static readonly TimeSpan CommitLimit = TimeSpan.FromSeconds(25);
+
+    private static readonly NodeCall<AskLogBounds, LogBounds> Bounds = NodeCall.Of<AskLogBounds, LogBounds>(
+        NodeApi.LogBounds
+    );
+    private static readonly NodeCall<OpenShare, OpenedShare> Opening = NodeCall.Of<OpenShare, OpenedShare>(
+        NodeApi.OpenShare
+    );
+    private static readonly NodeCall<RedriveShare, RedrivenShare> Redrive = NodeCall.Of<RedriveShare, RedrivenShare>(
+        NodeApi.RedriveShare,
+        CommitLimit
+    );
+    private static readonly NodeCall<ChangeDead, ChangedDead> DeadJobs = NodeCall.Of<ChangeDead, ChangedDead>(
+        NodeApi.ChangeDeadJobs,
+        CommitLimit
+    );
+
     private readonly ShareParts _parts;
     private readonly LedShares _shares;
-    private readonly LeaderCalls<AskLogBounds, LogBounds> _bounds;
-    private readonly LeaderCalls<RedriveShare, RedrivenShare> _redrives;
-    private readonly LeaderCalls<ChangeDead, ChangedDead> _deadJobs;
-    private readonly LeaderCalls<OpenShare, OpenedShare> _openings;
+    private readonly NodeCalls _calls;
     private readonly ConcurrentDictionary<ShareKey, bool> _reminding = new();
 
     public ShareLeaders(ShareParts parts, LedShares shares)
     {
         _parts = parts;
         _shares = shares;
-        _bounds = new(parts, NodeApi.LogBounds, TimeSpan.FromSeconds(3), (asked, _) =>
-            ValueTask.FromResult(BoundsOf(asked))
-        );
-        _redrives = new(parts, NodeApi.RedriveShare, TimeSpan.FromSeconds(25), ServeAsync);
-        _deadJobs = new(parts, NodeApi.ChangeDeadJobs, TimeSpan.FromSeconds(25), ServeAsync);
-        _openings = new(parts, NodeApi.OpenShare, TimeSpan.FromSeconds(3), (asked, _) =>
-            ValueTask.FromResult(new OpenedShare(TryOpen(asked.Key) is not null))
-        );
+        _calls = parts.NewCalls();
+        _calls.Serve(Bounds, (asked, _) => ValueTask.FromResult(BoundsOf(asked)));
+        _calls.Serve(Opening, (asked, _) => ValueTask.FromResult(new OpenedShare(TryOpen(asked.Key) is not null)));
+        _calls.Serve(Redrive, (redrive, caller) => ServeAsync(redrive, caller.Abandoned));
+        _calls.Serve(DeadJobs, (change, caller) => ServeAsync(change, caller.Abandoned));
     }
 
     /// <summary>The start and the high watermark of each log whose leader has answered.</summary>
@@ -49,9 +60,11 @@ internal sealed class ShareLeaders : IDisposable
         CancellationToken abandoned
     )
     {
-        var asked = partitions.Distinct().GroupBy(_bounds.LeaderOf);
+        var asked = partitions.Distinct().GroupBy(_parts.LeaderOf);
         var answers = await Task.WhenAll(
-                asked.Select(of => _bounds.AskAsync(of.Key, new AskLogBounds([.. of], group), abandoned).AsTask())
+                asked.Select(of =>
+                    _calls.TryAskAsync(Bounds, of.Key, new AskLogBounds([.. of], group), abandoned).AsTask()
+                )
             )
             .ConfigureAwait(false);
         return answers
@@ -65,12 +78,16 @@ internal sealed class ShareLeaders : IDisposable
 
     /// <summary>Makes finished records available to a group again. After an error some of them may be so all the same.</summary>
     public async ValueTask<RedrivenShare> RedriveAsync(RedriveShare redrive, CancellationToken abandoned) =>
-        await _redrives.AskAsync(_redrives.LeaderOf(redrive.Key.Partition), redrive, abandoned).ConfigureAwait(false)
+        await _calls
+            .TryAskAsync(Redrive, _parts.LeaderOf(redrive.Key.Partition), redrive, abandoned)
+            .ConfigureAwait(false)
         ?? new RedrivenShare(ErrorCode.LeaderNotAvailable, []);
 
     /// <summary>Redrives or discards dead jobs. After an error that may have happened all the same.</summary>
     public async ValueTask<ChangedDead> ChangeDeadAsync(ChangeDead change, CancellationToken abandoned) =>
-        await _deadJobs.AskAsync(_deadJobs.LeaderOf(change.Key.Partition), change, abandoned).ConfigureAwait(false)
+        await _calls
+            .TryAskAsync(DeadJobs, _parts.LeaderOf(change.Key.Partition), change, abandoned)
+            .ConfigureAwait(false)
         ?? new ChangedDead(ErrorCode.LeaderNotAvailable);
 
     /// <summary>Has the leader load the group's state, and so write its dead letters and note deleted jobs. A failure waits for the next call.</summary>
@@ -82,13 +99,7 @@ internal sealed class ShareLeaders : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        _bounds.Dispose();
-        _redrives.Dispose();
-        _deadJobs.Dispose();
-        _openings.Dispose();
-    }
+    public void Dispose() => _calls.Dispose();
 
     private LogBounds BoundsOf(AskLogBounds asked)
     {
@@ -109,8 +120,8 @@ internal sealed class ShareLeaders : IDisposable
     {
         try
         {
-            await _openings
-                .AskAsync(_openings.LeaderOf(key.Partition), new OpenShare(key), CancellationToken.None)
+            await _calls
+                .TryAskAsync(Opening, _parts.LeaderOf(key.Partition), new OpenShare(key), CancellationToken.None)
                 .ConfigureAwait(false);
         }
         catch (ObjectDisposedException) when (_shares.IsStopping)

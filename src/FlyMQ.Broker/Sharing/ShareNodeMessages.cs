@@ -1,4 +1,5 @@
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
@@ -6,14 +7,6 @@ using FlyMQ.Protocol.Messages.Coordinator;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Sharing;
-
-/// <summary>A request or an answer of a <see cref="LeaderCalls{TRequest,TAnswer}"/>.</summary>
-internal interface INodeMessage<out TSelf>
-{
-    static abstract TSelf Read(ref MetadataReader reader);
-
-    void Write(MetadataWriter writer);
-}
 
 /// <summary>A share group in one partition.</summary>
 internal readonly record struct ShareKey(string Group, TopicIdPartition Partition)

@@ -9,6 +9,7 @@ using FlyMQ.Metadata.Configs;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Partitions.Sharing;
+using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Sharing;
 
@@ -51,6 +52,12 @@ internal sealed record ShareParts
     /// <exception cref="NoMemoryException">It did not come in time.</exception>
     public ValueTask<HeavyWork.Place> ClaimToOpenAsync(IPAddress client, CancellationToken abandoned) =>
         Heavy.WaitToDecompressAsync(client, copiedBytes: Work.OpenedBytes, abandoned);
+
+    /// <summary>The caller disposes them.</summary>
+    public NodeCalls NewCalls() => new(NodeId, Nodes, Time, Events.NoAnswer);
+
+    public int LeaderOf(TopicIdPartition partition) =>
+        Metadata.Image.PartitionOrNull(partition)?.Leader ?? PartitionImage.NoLeader;
 
     public ShareRules RulesOf(string group) => ShareGroupConfigs.RulesOf(group, Options, Configs, Metadata.Image);
 

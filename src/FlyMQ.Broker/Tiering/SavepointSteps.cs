@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions;
 using FlyMQ.Tiering;
 using FlyMQ.Tiering.Formats;
@@ -29,33 +30,24 @@ internal enum SavepointStep : byte
 
 /// <summary>A request between nodes. Its answer is the node's part of a <see cref="Savepoint"/>.</summary>
 /// <param name="Id">The same for all steps of one savepoint.</param>
-internal sealed record SavepointRequest(Guid Id, SavepointStep Step)
+internal sealed record SavepointRequest(Guid Id, SavepointStep Step) : INodeMessage<SavepointRequest>
 {
-    public byte[] Encode()
+    public static NodeCall<SavepointRequest, Savepoint> Call { get; } =
+        new(
+            NodeApi.Savepoint,
+            NodeEncoding.Of<SavepointRequest>(),
+            NodeEncoding.Of<Savepoint>(Savepoint.Write, Savepoint.Read)
+        )
+        {
+            RunsInPool = true,
+        };
+
+    public static SavepointRequest Read(ref MetadataReader reader) => new(reader.Uuid(), (SavepointStep)reader.Byte());
+
+    public void Write(MetadataWriter writer)
     {
-        var writer = new MetadataWriter();
         writer.Uuid(Id);
         writer.Byte((byte)Step);
-        return writer.Written.ToArray();
-    }
-
-    public static SavepointRequest Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new MetadataReader(bytes);
-        return new SavepointRequest(reader.Uuid(), (SavepointStep)reader.Byte());
-    }
-
-    public static byte[] EncodeAnswer(Savepoint part)
-    {
-        var writer = new MetadataWriter();
-        Savepoint.Write(writer, part);
-        return writer.Written.ToArray();
-    }
-
-    public static Savepoint DecodeAnswer(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new MetadataReader(bytes);
-        return Savepoint.Read(ref reader);
     }
 }
 

@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using FlyMQ.Broker.Topics;
-using FlyMQ.Broker.Transactions;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Records;
@@ -20,10 +18,8 @@ internal sealed class Savepoints : ISavepoints, IDisposable
         LongestUpload = TimeSpan.FromSeconds(30);
 
     private readonly IMetadataQuorum _metadata;
-    private readonly SavepointSteps _own;
     private readonly TierParts _parts;
-    private readonly NodeCalls _calls,
-        _uploadCalls;
+    private readonly NodeCalls _calls;
 
     // Null after a savepoint that lacks something.
     private Dictionary<TopicIdPartition, Offset>? _lastEnds;
@@ -31,10 +27,9 @@ internal sealed class Savepoints : ISavepoints, IDisposable
     /// <param name="nodes">Null on a single node.</param>
     public Savepoints(IMetadataQuorum metadata, INodeNetwork? nodes, SavepointSteps own, TierParts parts)
     {
-        (_metadata, _own, _parts) = (metadata, own, parts);
-        _calls = new NodeCalls(nodes, NodeApi.Savepoint, parts.Time, parts.Events.NoSavepoint);
-        _uploadCalls = new(nodes, NodeApi.Savepoint, parts.Time, parts.Events.NoSavepoint) { Timeout = LongestUpload };
-        nodes?.Serve(NodeApi.Savepoint, HandleAsync);
+        (_metadata, _parts) = (metadata, parts);
+        _calls = new NodeCalls(parts.NodeId, nodes, parts.Time, parts.Events.NoSavepoint);
+        _calls.Serve(SavepointRequest.Call, (request, _) => new(own.AnswerAsync(request)));
     }
 
     private bool IsPossible => MetadataVersions.Of(_metadata.Image) >= MetadataVersions.Backups;
@@ -67,11 +62,7 @@ internal sealed class Savepoints : ISavepoints, IDisposable
         return point;
     }
 
-    public void Dispose()
-    {
-        _calls.Dispose();
-        _uploadCalls.Dispose();
-    }
+    public void Dispose() => _calls.Dispose();
 
     private static int PartitionsOf(ClusterImage image, string topic) =>
         image.TopicOrNull(topic)?.Partitions.Length ?? 0;
@@ -167,28 +158,17 @@ internal sealed class Savepoints : ISavepoints, IDisposable
     /// <returns>Lacks the nodes that have not answered.</returns>
     private async Task<Dictionary<int, Savepoint>> AskAsync(int[] nodes, SavepointRequest request)
     {
-        var answers = await Task.WhenAll(nodes.Select(node => AskAsync(node, request))).ConfigureAwait(false);
+        var call =
+            request.Step == SavepointStep.Release
+                ? SavepointRequest.Call with
+                {
+                    Limit = LongestUpload,
+                }
+                : SavepointRequest.Call;
+        var answers = await Task.WhenAll(
+                nodes.Select(node => _calls.TryAskAsync(call, node, request, _parts.Stopping).AsTask())
+            )
+            .ConfigureAwait(false);
         return nodes.Zip(answers).Where(each => each.Second is not null).ToDictionary(e => e.First, e => e.Second!);
-    }
-
-    private async Task<Savepoint?> AskAsync(int node, SavepointRequest request)
-    {
-        if (node == _parts.NodeId)
-        {
-            return await _own.AnswerAsync(request).ConfigureAwait(false);
-        }
-
-        var calls = request.Step == SavepointStep.Release ? _uploadCalls : _calls;
-        return await calls.AskAsync(node, request.Encode(), _parts.Stopping).ConfigureAwait(false) is { } answer
-            ? SavepointRequest.DecodeAnswer(answer)
-            : null;
-    }
-
-    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> bytes, IBufferWriter<byte> answer)
-    {
-        var request = SavepointRequest.Decode(bytes.Span);
-        // The caller's thread may poll the sockets of clients.
-        var part = await Task.Run(() => _own.AnswerAsync(request)).ConfigureAwait(false);
-        answer.Write(SavepointRequest.EncodeAnswer(part));
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using FlyMQ.Files.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Nodes;
@@ -15,8 +14,6 @@ internal sealed class MarkerSender : IDisposable
     /// <summary>Longer than a change of leader takes.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
 
-    private readonly int _nodeId;
-    private readonly LocalMarkers _local;
     private readonly IMetadataQuorum _metadata;
     private readonly NodeCalls _calls;
     private readonly TimeProvider _time;
@@ -32,9 +29,11 @@ internal sealed class MarkerSender : IDisposable
         TransactionEvents events
     )
     {
-        (_nodeId, _local, _metadata, _time, _events) = (nodeId, local, metadata, time, events);
-        _calls = new NodeCalls(nodes, NodeApi.WriteMarkers, time, events.NoAnswer);
-        nodes?.Serve(NodeApi.WriteMarkers, HandleAsync);
+        (_metadata, _time, _events) = (metadata, time, events);
+        _calls = new NodeCalls(nodeId, nodes, time, events.NoAnswer);
+        _calls.Serve(NodeMessages.WriteMarkers, (asked, caller) =>
+            new(local.WriteAsync(asked.Marker, asked.Partitions, caller.Abandoned))
+        );
     }
 
     /// <summary>Completes when each partition has committed the marker, or is deleted.</summary>
@@ -90,22 +89,11 @@ internal sealed class MarkerSender : IDisposable
         CancellationToken ending
     )
     {
-        ErrorCode[]? errors;
-        if (leader is not { } node)
-        {
-            errors = await ConfirmDeletionAsync(partitions, ending).ConfigureAwait(false);
-        }
-        else if (node == _nodeId)
-        {
-            errors = await _local.WriteAsync(marker, partitions, ending).ConfigureAwait(false);
-        }
-        else
-        {
-            var request = NodeMessages.Encode(marker, partitions);
-            var answer = await _calls.AskAsync(node, request, ending).ConfigureAwait(false);
-            errors = answer is null ? null : NodeMessages.DecodeErrors(answer);
-        }
-
+        var errors = leader is { } node
+            ? await _calls
+                .TryAskAsync(NodeMessages.WriteMarkers, node, (marker, partitions), ending)
+                .ConfigureAwait(false)
+            : await ConfirmDeletionAsync(partitions, ending).ConfigureAwait(false);
         return partitions.Select((partition, i) => new Outcome(partition, errors?[i] ?? ErrorCode.LeaderNotAvailable));
     }
 
@@ -117,13 +105,6 @@ internal sealed class MarkerSender : IDisposable
     {
         await _metadata.ReadBarrierAsync(ending).ConfigureAwait(false);
         return [.. partitions.Select(one => LeaderOf(one) is null ? ErrorCode.None : ErrorCode.LeaderNotAvailable)];
-    }
-
-    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
-    {
-        var (marker, partitions) = NodeMessages.DecodeMarker(request);
-        var errors = await _local.WriteAsync(marker, partitions, peer.Closed).ConfigureAwait(false);
-        answer.Write(NodeMessages.Encode(errors));
     }
 
     private readonly record struct Outcome((string Topic, int Partition) Partition, ErrorCode Error);

@@ -1,4 +1,5 @@
 using FlyMQ.Coordination.Transactions;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Protocol;
 using FlyMQ.Records;
 
@@ -13,9 +14,26 @@ internal sealed record Verification(
     bool Adds
 );
 
-/// <summary>The bytes of the two requests about transactions that nodes send each other, and of their answers.</summary>
+/// <summary>The two calls about transactions between nodes, and their bytes.</summary>
 internal static class NodeMessages
 {
+    public static NodeCall<Verification, TransactionVerdict> Verify { get; } =
+        new(
+            NodeApi.VerifyTransaction,
+            new(question => Encode(question), DecodeVerification),
+            new(verdict => Encode(verdict), DecodeVerdict)
+        );
+
+    public static NodeCall<
+        (TransactionMarker Marker, List<(string Topic, int Partition)> Partitions),
+        ErrorCode[]
+    > WriteMarkers { get; } =
+        new(
+            NodeApi.WriteMarkers,
+            new(sent => Encode(sent.Marker, sent.Partitions), DecodeMarker),
+            new(errors => Encode(errors), DecodeErrors)
+        );
+
     public static byte[] Encode(Verification question) =>
         Written(writer =>
         {

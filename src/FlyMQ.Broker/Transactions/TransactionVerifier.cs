@@ -1,4 +1,3 @@
-using System.Buffers;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Metadata;
@@ -30,8 +29,10 @@ internal sealed class TransactionVerifier : IDisposable
     )
     {
         (_nodeId, _coordinator, _metadata) = (nodeId, coordinator, metadata);
-        _calls = new NodeCalls(nodes, NodeApi.VerifyTransaction, time, events.NoAnswer);
-        nodes?.Serve(NodeApi.VerifyTransaction, HandleAsync);
+        _calls = new NodeCalls(nodeId, nodes, time, events.NoAnswer);
+        _calls.Serve(NodeMessages.Verify, (question, caller) =>
+            coordinator.VerifyAsync(question, new Asker(Network: null, caller.RequestBytes, caller.Abandoned))
+        );
     }
 
     /// <param name="adds">True under version 2, where the first batch adds its partition to the transaction.</param>
@@ -100,13 +101,14 @@ internal sealed class TransactionVerifier : IDisposable
         var node = CoordinatorOf(question.TransactionalId);
         if (node == _nodeId)
         {
+            // Here the question counts against the share of the client's address.
             return await _coordinator.VerifyAsync(question, asker).ConfigureAwait(false);
         }
 
-        var answer = await _calls.AskAsync(node, NodeMessages.Encode(question), asker.Abandoned).ConfigureAwait(false);
-        return answer is null
-            ? TransactionVerdict.Refused(ErrorCode.CoordinatorNotAvailable)
-            : NodeMessages.DecodeVerdict(answer);
+        var unanswered = TransactionVerdict.Refused(ErrorCode.CoordinatorNotAvailable);
+        return await _calls
+            .TryAskAsync(NodeMessages.Verify, node, question, asker.Abandoned, unanswered)
+            .ConfigureAwait(false);
     }
 
     private int CoordinatorOf(string transactionalId) =>
@@ -114,13 +116,4 @@ internal sealed class TransactionVerifier : IDisposable
         && _metadata.Image.TopicOrNull(TopicNames.TransactionState)?.PartitionOrNull(index) is { } partition
             ? partition.Leader
             : PartitionImage.NoLeader;
-
-    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
-    {
-        var question = NodeMessages.DecodeVerification(request);
-        var verdict = await _coordinator
-            .VerifyAsync(question, new Asker(Network: null, request.Length, peer.Closed))
-            .ConfigureAwait(false);
-        answer.Write(NodeMessages.Encode(verdict));
-    }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 
 namespace FlyMQ.Metadata.Nodes;
@@ -6,7 +5,15 @@ namespace FlyMQ.Metadata.Nodes;
 /// <summary>Finds out whether all nodes run a release that reads a <c>metadata.version</c>.</summary>
 public static class NodeVersions
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    internal static NodeCall<ReadOnlyMemory<byte>, short> Call { get; } =
+        new(
+            NodeApi.MetadataVersion,
+            NodeEncoding.Raw,
+            new(Encode, answer => BinaryPrimitives.ReadInt16LittleEndian(answer.Span))
+        )
+        {
+            Limit = TimeSpan.FromSeconds(5),
+        };
 
     /// <summary>A sentence for each other node that is not known to read the level.</summary>
     public static async Task<string[]> ObstaclesAsync(
@@ -34,18 +41,14 @@ public static class NodeVersions
             .FirstOrDefault(failure => failure is NodeMismatchException { IsPeerTooOld: true })
             ?.Message;
 
-    internal static void Serve(INodeNetwork nodes) => nodes.Serve(NodeApi.MetadataVersion, static (_, _, answer) =>
-        {
-            Write(MetadataVersions.Latest, answer);
-            return ValueTask.CompletedTask;
-        });
+    internal static void Serve(INodeNetwork nodes) =>
+        NodeCalls.Serve(nodes, Call, static (_, _) => new(MetadataVersions.Latest));
 
-    internal static short Read(ReadOnlySpan<byte> answer) => BinaryPrimitives.ReadInt16LittleEndian(answer);
-
-    internal static void Write(short level, IBufferWriter<byte> answer)
+    private static ReadOnlyMemory<byte> Encode(short level)
     {
-        BinaryPrimitives.WriteInt16LittleEndian(answer.GetSpan(sizeof(short)), level);
-        answer.Advance(sizeof(short));
+        var answer = new byte[sizeof(short)];
+        BinaryPrimitives.WriteInt16LittleEndian(answer, level);
+        return answer;
     }
 
     private static async Task<(int Node, short Highest, Exception? Failure)[]> AskAllAsync(
@@ -54,23 +57,19 @@ public static class NodeVersions
         CancellationToken cancellation
     )
     {
-        using var late = new CancellationTokenSource(Timeout, time);
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         return await Task.WhenAll(nodes.Peers.Select(AskAsync)).ConfigureAwait(false);
 
         async Task<(int, short, Exception?)> AskAsync(int node)
         {
-            using var connection = nodes.Connect(node);
             try
             {
-                var answer = await connection
-                    .AskAsync(NodeApi.MetadataVersion, default, wait.Token)
+                var highest = await NodeCalls
+                    .AskOnceAsync(nodes, time, Call, node, default, cancellation)
                     .ConfigureAwait(false);
-                return (node, Read(answer.Span), null);
+                return (node, highest, null);
             }
-            catch (Exception error) when (error is IOException or OperationCanceledException)
+            catch (IOException error)
             {
-                cancellation.ThrowIfCancellationRequested();
                 return (node, 0, error);
             }
         }

@@ -190,7 +190,7 @@ internal sealed class TestCluster(Func<RaftOptions, RaftOptions>? change = null,
 
     /// <summary>The test sends a request in the name of a node.</summary>
     public async Task<RaftAnswer> AskAsync<TRequest>(int from, int to, NodeApi api, TRequest request)
-        where TRequest : IQuorumMessage<TRequest>
+        where TRequest : INodeMessage<TRequest>
     {
         using var patience = new CancellationTokenSource(Patience);
         while (true)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Metadata.Raft.Log;
 
 namespace FlyMQ.Metadata.Raft.Voting;
@@ -7,7 +8,7 @@ namespace FlyMQ.Metadata.Raft.Voting;
 /// <summary>The committed entries after the index that an observer has asked for.</summary>
 /// <param name="NeedsImage">The voter's snapshot has replaced them.</param>
 internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IReadOnlyList<LogEntry> Entries)
-    : IQuorumMessage<FeedAnswer>
+    : INodeMessage<FeedAnswer>
 {
     public static FeedAnswer Read(ref MetadataReader reader) =>
         new(
@@ -31,7 +32,7 @@ internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IRead
 }
 
 /// <summary>A voter's whole image, or one of its <see cref="ImagePieces"/>.</summary>
-internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : IQuorumMessage<ImageAnswer>
+internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : INodeMessage<ImageAnswer>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
@@ -91,7 +92,7 @@ internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes)
     }
 }
 
-internal sealed record StatusAnswer(QuorumStatus Status) : IQuorumMessage<StatusAnswer>
+internal sealed record StatusAnswer(QuorumStatus Status) : INodeMessage<StatusAnswer>
 {
     public static StatusAnswer Read(ref MetadataReader reader) =>
         new(

@@ -23,8 +23,8 @@ internal sealed class PeerClient(VoterParts parts, int nodeId, int connections) 
         TimeSpan timeout,
         CancellationToken cancellation
     )
-        where TRequest : IQuorumMessage<TRequest>
-        where TAnswer : IQuorumMessage<TAnswer>
+        where TRequest : INodeMessage<TRequest>
+        where TAnswer : INodeMessage<TAnswer>
     {
         using var late = new CancellationTokenSource(timeout, parts.Time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, parts.Ended);

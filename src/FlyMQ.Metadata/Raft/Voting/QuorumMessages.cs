@@ -1,21 +1,12 @@
 using System.Runtime.InteropServices;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Nodes;
 using FlyMQ.Metadata.Raft.Log;
 
 namespace FlyMQ.Metadata.Raft.Voting;
 
-/// <summary>
-/// A request or an answer between voters, in the encoding of the metadata log. A later release may append fields.
-/// </summary>
-internal interface IQuorumMessage<out TSelf>
-{
-    static abstract TSelf Read(ref MetadataReader reader);
-
-    void Write(MetadataWriter writer);
-}
-
 /// <summary>A request that needs at most an index.</summary>
-internal sealed record Question(long Index = 0) : IQuorumMessage<Question>
+internal sealed record Question(long Index = 0) : INodeMessage<Question>
 {
     public static Question Read(ref MetadataReader reader) => new(reader.Int());
 
@@ -23,7 +14,7 @@ internal sealed record Question(long Index = 0) : IQuorumMessage<Question>
 }
 
 internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, bool IsSeed = false)
-    : IQuorumMessage<StandingAnswer>
+    : INodeMessage<StandingAnswer>
 {
     /// <summary>The node has never seen an election, nor belonged to a cluster.</summary>
     public bool IsNew => Term == 0 && ClusterId == Guid.Empty;
@@ -68,7 +59,7 @@ internal sealed record StandingAnswer(long Term, bool IsVoter, Guid ClusterId, b
 }
 
 /// <param name="Term">For a pre-vote, the term that the candidate would begin.</param>
-internal sealed record VoteRequest(long Term, LogPosition Last) : IQuorumMessage<VoteRequest>
+internal sealed record VoteRequest(long Term, LogPosition Last) : INodeMessage<VoteRequest>
 {
     public static VoteRequest Read(ref MetadataReader reader) => new(reader.Int(), new(reader.Int(), reader.Int()));
 
@@ -81,7 +72,7 @@ internal sealed record VoteRequest(long Term, LogPosition Last) : IQuorumMessage
 }
 
 internal sealed record AppendRequest(long Term, LogPosition Previous, long CommitIndex, IReadOnlyList<LogEntry> Entries)
-    : IQuorumMessage<AppendRequest>
+    : INodeMessage<AppendRequest>
 {
     public long Bytes => Entries.Sum(entry => (long)LogRecord.Overhead + entry.Payload.Length);
 
@@ -114,7 +105,7 @@ internal sealed record SnapshotChunk(
     int TotalBytes,
     int Offset,
     ReadOnlyMemory<byte> Bytes
-) : IQuorumMessage<SnapshotChunk>
+) : INodeMessage<SnapshotChunk>
 {
     public static SnapshotChunk Read(ref MetadataReader reader) =>
         new(
@@ -138,7 +129,7 @@ internal sealed record SnapshotChunk(
 
 /// <param name="Value">The engine's verdict: a vote, a <c>PreVoteResult</c> or a <c>HeartbeatResult</c>.</param>
 /// <param name="LastIndex">The last entry that the follower has, or may have, in common with the leader.</param>
-internal sealed record RaftAnswer(long Term, byte Value, long LastIndex = 0) : IQuorumMessage<RaftAnswer>
+internal sealed record RaftAnswer(long Term, byte Value, long LastIndex = 0) : INodeMessage<RaftAnswer>
 {
     /// <summary>The value with which a follower asks for the next chunk of a snapshot.</summary>
     public const byte NextChunk = byte.MaxValue;
@@ -161,7 +152,7 @@ internal sealed record RaftAnswer(long Term, byte Value, long LastIndex = 0) : I
     }
 }
 
-internal sealed record ProposeRequest(ReadOnlyMemory<byte> Command, bool IsVital) : IQuorumMessage<ProposeRequest>
+internal sealed record ProposeRequest(ReadOnlyMemory<byte> Command, bool IsVital) : INodeMessage<ProposeRequest>
 {
     public static ProposeRequest Read(ref MetadataReader reader) =>
         new(ImmutableCollectionsMarshal.AsArray(reader.Bytes()), reader.Bool());
@@ -175,7 +166,7 @@ internal sealed record ProposeRequest(ReadOnlyMemory<byte> Command, bool IsVital
 
 /// <param name="Index">The image shows the result from this index on.</param>
 /// <param name="Result">Null if the node does not lead, or has lost the lead meanwhile.</param>
-internal sealed record ProposeAnswer(long Index, CommandResult? Result) : IQuorumMessage<ProposeAnswer>
+internal sealed record ProposeAnswer(long Index, CommandResult? Result) : INodeMessage<ProposeAnswer>
 {
     public static readonly ProposeAnswer TryAgain = new(0, null);
 
@@ -194,7 +185,7 @@ internal sealed record ProposeAnswer(long Index, CommandResult? Result) : IQuoru
 }
 
 /// <param name="Release">Images of different releases may have different bytes.</param>
-internal sealed record ImageChecksum(string Release, long Index, uint Crc) : IQuorumMessage<ImageChecksum>
+internal sealed record ImageChecksum(string Release, long Index, uint Crc) : INodeMessage<ImageChecksum>
 {
     public static ImageChecksum Read(ref MetadataReader reader) =>
         new(reader.Text(), reader.Int(), (uint)reader.UInt());

@@ -11,7 +11,7 @@ namespace FlyMQ.Metadata.Raft.Voting;
 internal static class QuorumWire
 {
     public static ReadOnlyMemory<byte> Request<T>(Guid clusterId, T request)
-        where T : IQuorumMessage<T>
+        where T : INodeMessage<T>
     {
         var writer = new MetadataWriter();
         writer.Uuid(clusterId);
@@ -20,7 +20,7 @@ internal static class QuorumWire
     }
 
     public static (Guid ClusterId, T Request) ReadRequest<T>(ReadOnlySpan<byte> bytes)
-        where T : IQuorumMessage<T>
+        where T : INodeMessage<T>
     {
         var reader = new MetadataReader(bytes);
         return (reader.Uuid(), T.Read(ref reader));
@@ -28,7 +28,7 @@ internal static class QuorumWire
 
     /// <exception cref="QuorumRefusedException">The node has refused the request.</exception>
     public static T ReadAnswer<T>(ReadOnlySpan<byte> bytes)
-        where T : IQuorumMessage<T>
+        where T : INodeMessage<T>
     {
         var reader = new MetadataReader(bytes);
         return reader.TextOrNull() is { } refusal ? throw new QuorumRefusedException(refusal) : T.Read(ref reader);
@@ -41,8 +41,8 @@ internal static class QuorumWire
         NodeApi api,
         Func<INodePeer, TRequest, ValueTask<TAnswer>> handle
     )
-        where TRequest : IQuorumMessage<TRequest>
-        where TAnswer : IQuorumMessage<TAnswer>
+        where TRequest : INodeMessage<TRequest>
+        where TAnswer : INodeMessage<TAnswer>
     {
         parts.Network.Serve(api, AnswerAsync);
 

@@ -258,7 +258,7 @@ internal sealed class RaftPeer(VoterParts parts, RaftEngine engine, int nodeId) 
         TimeSpan timeout,
         CancellationToken token
     )
-        where TRequest : IQuorumMessage<TRequest> =>
+        where TRequest : INodeMessage<TRequest> =>
         NoteAsync(_client.AskAsync<TRequest, RaftAnswer>(api, request, timeout, token));
 
     private async Task<RaftAnswer> NoteAsync(Task<RaftAnswer> asked)

@@ -26,6 +26,9 @@ internal sealed record MessageSample(NodeApi Api, string Name, Func<byte[]> Writ
     public static MessageSample Of<T>(NodeApi api, string name, T value, Func<T, byte[]> write, Func<byte[], T> read) =>
         new(api, name, () => write(value), bytes => write(read(bytes)));
 
+    public static MessageSample Of<T>(NodeApi api, string name, T value, NodeEncoding<T> encoding) =>
+        Of(api, name, value, message => encoding.Encode(message).ToArray(), bytes => encoding.Decode(bytes));
+
     /// <summary>A message without a body. Its receiver does not look at one.</summary>
     public static MessageSample Empty(NodeApi api, string name) => new(api, name, () => [], _ => []) { MayGrow = true };
 

@@ -75,13 +75,7 @@ internal static class QuorumSamples
             Asks(NodeApi.QuorumStatus, new Question()),
             Answers(NodeApi.QuorumStatus, new StatusAnswer(new(2, 7, 299, [new(3, true, 298, 2000, 1000)]))),
             Empty(NodeApi.MetadataVersion, Request),
-            Of(
-                NodeApi.MetadataVersion,
-                Answer,
-                (short)34,
-                level => Written(w => NodeVersions.Write(level, w)),
-                bytes => NodeVersions.Read(bytes)
-            ),
+            Of(NodeApi.MetadataVersion, Answer, (short)34, NodeVersions.Call.Answer),
             Empty(NodeApi.Multiplex, Request),
             Empty(NodeApi.Multiplex, Answer),
             Of(
@@ -94,7 +88,7 @@ internal static class QuorumSamples
         ];
 
     private static MessageSample Asks<T>(NodeApi api, T request, string variant = "")
-        where T : IQuorumMessage<T> =>
+        where T : INodeMessage<T> =>
         Of(
             api,
             Request + variant,
@@ -107,7 +101,7 @@ internal static class QuorumSamples
         };
 
     private static MessageSample Answers<T>(NodeApi api, T answer, string variant = "")
-        where T : IQuorumMessage<T>
+        where T : INodeMessage<T>
     {
         static byte[] Write(T answer)
         {

@@ -16,19 +16,11 @@ internal static class SavepointSamples
 
     public static IEnumerable<MessageSample> All =>
         [
-            Of(
-                NodeApi.Savepoint,
-                Request,
-                new SavepointRequest(A, SavepointStep.Release),
-                request => request.Encode(),
-                bytes => SavepointRequest.Decode(bytes)
-            ) with
+            Of(NodeApi.Savepoint, Request, new(A, SavepointStep.Release), SavepointRequest.Call.Request) with
             {
                 MayGrow = true,
             },
-            Of(NodeApi.Savepoint, Answer, Part, SavepointRequest.EncodeAnswer, bytes =>
-                SavepointRequest.DecodeAnswer(bytes)
-            ) with
+            Of(NodeApi.Savepoint, Answer, Part, SavepointRequest.Call.Answer) with
             {
                 MayGrow = true,
             },

@@ -2,7 +2,6 @@ using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Sharing;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Coordination.Groups.Share;
-using FlyMQ.Metadata.Encoding;
 using FlyMQ.Metadata.Nodes;
 using FlyMQ.Partitions.Sharing;
 using FlyMQ.Protocol;
@@ -171,20 +170,5 @@ internal static class ShareSamples
         ];
 
     private static MessageSample Sample<T>(NodeApi api, string name, T message)
-        where T : INodeMessage<T> => Of(api, name, message, Write, Read<T>) with { MayGrow = true };
-
-    private static byte[] Write<T>(T message)
-        where T : INodeMessage<T>
-    {
-        var writer = new MetadataWriter();
-        message.Write(writer);
-        return writer.Written.ToArray();
-    }
-
-    private static T Read<T>(byte[] bytes)
-        where T : INodeMessage<T>
-    {
-        var reader = new MetadataReader(bytes);
-        return T.Read(ref reader);
-    }
+        where T : INodeMessage<T> => Of(api, name, message, NodeEncoding.Of<T>()) with { MayGrow = true };
 }

@@ -1,0 +1,13 @@
+using FlyMQ.Metadata.Encoding;
+
+namespace FlyMQ.Metadata.Nodes;
+
+/// <summary>
+/// A request or an answer between nodes, in the encoding of the metadata log. A later release may append fields.
+/// </summary>
+internal interface INodeMessage<out TSelf>
+{
+    static abstract TSelf Read(ref MetadataReader reader);
+
+    void Write(MetadataWriter writer);
+}
