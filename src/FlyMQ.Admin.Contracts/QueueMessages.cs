@@ -34,13 +34,7 @@ public sealed record QueueCounts(
 
 /// <param name="NextOffset">The first offset that the leader has not read for the group.</param>
 /// <param name="IsOffline">True if no leader has answered. Unread records are missing then, and locks.</param>
-public sealed record QueuePartition(
-    string Topic,
-    int Partition,
-    long NextOffset,
-    QueueCounts Records,
-    bool IsOffline
-);
+public sealed record QueuePartition(string Topic, int Partition, long NextOffset, QueueCounts Records, bool IsOffline);
 
 /// <param name="SilentSeconds">The longest time for which it has owed a node an answer. Renewing a lock is none.</param>
 public sealed record QueueWorker(QueueHolder Holder, long InFlight, double SilentSeconds);

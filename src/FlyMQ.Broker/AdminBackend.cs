@@ -122,7 +122,12 @@ public sealed class AdminBackend(KafkaBroker broker, BrokerCore core, ClientList
     {
         var (_, snapshot) = await GroupsAsync(cancellation).ConfigureAwait(false);
         var lag = snapshot.Groups.FirstOrDefault(g => g.Group == group)?.Partitions ?? [];
-        return new GroupReadings(core.Partitions, core.Readers.Owners, core.Arrivals, _lags, Node.Time).Of(group, topics, lag, Node.Metadata.Image);
+        return new GroupReadings(core.Partitions, core.Readers.Owners, core.Arrivals, _lags, Node.Time).Of(
+            group,
+            topics,
+            lag,
+            Node.Metadata.Image
+        );
     }
 
     /// <summary>The partition of <c>__consumer_offsets</c> that has a group; null while there is no such topic.</summary>

@@ -31,20 +31,70 @@ public sealed class BrokerCore
         var (id, metadata, work, time, loggers) = (node.NodeId, node.Metadata, node.Work, node.Time, node.Loggers);
         Heavy = new HeavyWork(work.HeavyPlaces) { Guard = node.Guard, OpenedBytes = work.OpenedBytes };
         Partitions = new PartitionSet(settings.Measuring);
-        Local = new LocalPartitions(id, metadata, node.Logs, Partitions, node.Configs, settings.Producers, time, loggers, node.Failed);
+        Local = new LocalPartitions(
+            id,
+            metadata,
+            node.Logs,
+            Partitions,
+            node.Configs,
+            settings.Producers,
+            time,
+            loggers,
+            node.Failed
+        );
         Readers = new GroupMetrics(Partitions.Traffic)
         {
-            Owners = new PartitionOwners { Starts = new FetchStarts(work.FirstOffsets), Trails = new FetchTrails(work.FirstOffsets) },
+            Owners = new PartitionOwners
+            {
+                Starts = new FetchStarts(work.FirstOffsets),
+                Trails = new FetchTrails(work.FirstOffsets),
+            },
         };
         var groupMetrics = node.Nodes is null ? Readers : new GroupMetrics(Partitions.Traffic);
-        Groups = new GroupCoordinator(metadata, node.Logs, settings.Groups, work, groupMetrics, time, loggers) { NodeId = id };
-        Transactions = new TransactionServices(id, settings.Groups, Partitions, Groups, metadata, node.Nodes, node.Logs, work.GroupBacklogBytes / 4, time, loggers);
+        Groups = new GroupCoordinator(metadata, node.Logs, settings.Groups, work, groupMetrics, time, loggers)
+        {
+            NodeId = id,
+        };
+        Transactions = new TransactionServices(
+            id,
+            settings.Groups,
+            Partitions,
+            Groups,
+            metadata,
+            node.Nodes,
+            node.Logs,
+            work.GroupBacklogBytes / 4,
+            time,
+            loggers
+        );
         _lagEvents = new LagEvents(loggers.CreateLogger("FlyMQ.Lag"));
-        Arrivals = new Arrivals(Partitions, () => metadata.Image, OsFiles.Instance, node.DataDir, time, _lagEvents);
+        Arrivals = new Arrivals(
+            Partitions,
+            () => metadata.Image,
+            OsFiles.Instance,
+            node.DataDir,
+            node.Jobs,
+            _lagEvents
+        );
         Cluster = node.Nodes is { } nodes ? new ClusterServices(this, nodes) : null;
-        Lags = new GroupLags(Partitions, Readers.Owners.Starts, Arrivals, time, _lagEvents, others: Readers.Measured.Other, max: work.LagPositions);
+        Lags = new GroupLags(
+            Partitions,
+            Readers.Owners.Starts,
+            Arrivals,
+            time,
+            _lagEvents,
+            others: Readers.Measured.Other,
+            max: work.LagPositions
+        );
         Risks = new QueueRisks(Partitions, NewLags(work.LagPositions / 4));
-        Lost = new LostRecords(Partitions, Readers, Cluster is null ? Groups.FiguresAsync : Cluster.Positions.GroupsAsync, () => metadata.Image, time, _lagEvents)
+        Lost = new LostRecords(
+            Partitions,
+            Readers,
+            Cluster is null ? Groups.FiguresAsync : Cluster.Positions.GroupsAsync,
+            () => metadata.Image,
+            node.Jobs,
+            _lagEvents
+        )
         {
             Overtaken = group =>
             {
@@ -57,7 +107,16 @@ public sealed class BrokerCore
         Local.LeadershipChanged += Groups.OnLeadershipChanged;
         Local.LeadershipChanged += Transactions.Coordinator.OnLeadershipChanged;
         Local.TopicDeleted += Groups.OnTopicDeleted;
-        Telemetry = new ClientTelemetry(metadata, settings.Telemetry, id, settings.ClientMetrics, Heavy, time, Guid.NewGuid, loggers);
+        Telemetry = new ClientTelemetry(
+            metadata,
+            settings.Telemetry,
+            id,
+            settings.ClientMetrics,
+            Heavy,
+            time,
+            Guid.NewGuid,
+            loggers
+        );
         Memory = new ConnectionMemory(settings.Network, work, node.Guard);
         var lookup = new PartitionLookup(Partitions, metadata);
         Producing = new ProduceServices(lookup, node.Logs, Heavy, time, settings.Tracing)
@@ -76,11 +135,20 @@ public sealed class BrokerCore
         {
             Racks = node.Nodes is null ? null : new RackReplicas(id, metadata),
         };
-        Sessions = new FetchSessions(settings.Fetch.MaxSessions, time, Random.Shared) { MaxPartitions = work.SessionPartitions };
+        Sessions = new FetchSessions(settings.Fetch.MaxSessions, time, Random.Shared)
+        {
+            MaxPartitions = work.SessionPartitions,
+        };
         Access = new AccessControl(node.Authorizer, node.Audit);
         Changes = new AuditedChanges(metadata, node.Audit);
         Proposals = new TopicProposals(metadata, Changes, Local, Guid.NewGuid);
-        Creation = new TopicCreation(metadata, Proposals, settings.Topics, loggers.CreateLogger("FlyMQ.Topics"), Guid.NewGuid);
+        Creation = new TopicCreation(
+            metadata,
+            Proposals,
+            settings.Topics,
+            loggers.CreateLogger("FlyMQ.Topics"),
+            Guid.NewGuid
+        );
     }
 
     /// <summary>The start of a partition that this node leads has passed a share group's position there.</summary>

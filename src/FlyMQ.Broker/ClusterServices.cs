@@ -1,6 +1,5 @@
 using FlyMQ.Broker.Consumption;
 using FlyMQ.Broker.Positions;
-using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Quorum.Nodes;
@@ -22,12 +21,18 @@ public sealed class ClusterServices : IAsyncDisposable
     public ClusterServices(BrokerCore core, INodeNetwork nodes)
     {
         var (node, settings, start) = (core.Node, core.Settings, core.Start);
-        var (partitions, local, groups, readers, arrivals) = (core.Partitions, core.Local, core.Groups, core.Readers, core.Arrivals);
+        var (partitions, local, groups, readers, arrivals) = (
+            core.Partitions,
+            core.Local,
+            core.Groups,
+            core.Readers,
+            core.Arrivals
+        );
         var (id, metadata, time) = (node.NodeId, node.Metadata, node.Time);
         var events = new PositionEvents(node.Loggers.CreateLogger("FlyMQ.Lag"));
         var known = new KnownGroups(partitions, readers, settings.Groups.OffsetMemoryBytes / 2, events);
         local.TopicDeleted += topic => known.ForgetTopic(topic.Id);
-        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, time, events, node.Failed);
+        Positions = new ClusterPositions(id, nodes, metadata, groups, known, arrivals, node.Jobs, events);
         var control = settings.Replication.Controller;
         (_local, _condition) = (local, new NodeCondition(node.Logs, control, start.ProbeMs));
         local.BalancesLeaders = control.BalancesLeaders;
@@ -71,7 +76,7 @@ public sealed class ClusterServices : IAsyncDisposable
             _replicas,
             settings.Replication,
             new MembershipAudit(id, nodes, node.Audit, time),
-            time,
+            node.Jobs,
             new ClusterEvents(node.Loggers.CreateLogger("FlyMQ.Cluster")),
             node.Failed
         );

@@ -1,32 +1,22 @@
 using System.Net;
 using System.Security.Cryptography;
-using FlyMQ.Broker.Apis.Configs;
 using FlyMQ.Broker.Apis.Data;
-using FlyMQ.Broker.Apis.Groups;
-using FlyMQ.Broker.Apis.Telemetry;
-using FlyMQ.Broker.Apis.Topics;
-using FlyMQ.Broker.Apis.Transactions;
 using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Consumption;
-using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Metrics;
 using FlyMQ.Broker.Network;
 using FlyMQ.Broker.Network.Tls;
-using FlyMQ.Broker.Positions;
 using FlyMQ.Broker.Probing;
-using FlyMQ.Broker.Producing;
 using FlyMQ.Broker.Requests;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Broker.Requests.Quotas;
-using FlyMQ.Broker.Tiering;
 using FlyMQ.Broker.Topics;
 using FlyMQ.Broker.Tracing;
 using FlyMQ.Broker.Transactions;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
-using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -69,7 +59,11 @@ public sealed class KafkaBroker : IAsyncDisposable
     {
         var (node, settings) = (core.Node, core.Settings);
         (_core, _node, _settings, _features) = (core, node, settings, features);
-        _registration = new Registration(node.Metadata, node.Time, new TopicEvents(node.Loggers.CreateLogger("FlyMQ.Topics")));
+        _registration = new Registration(
+            node.Metadata,
+            node.Jobs,
+            new TopicEvents(node.Loggers.CreateLogger("FlyMQ.Topics"))
+        );
         _apis = new BrokerApis(core).Build();
         foreach (var feature in features)
         {
@@ -78,14 +72,43 @@ public sealed class KafkaBroker : IAsyncDisposable
 
         SlowRequests = new SlowRequests(node.Time);
         Quotas = new ClientQuotas(() => node.Metadata.Image, settings.Quotas, node.Time);
-        _authenticator = new Authenticator(settings.Sasl, () => node.Metadata.Image, settings.Authentication, RandomNumberGenerator.GetBytes, node.Time, settings.Bearer);
+        _authenticator = new Authenticator(
+            settings.Sasl,
+            () => node.Metadata.Image,
+            settings.Authentication,
+            RandomNumberGenerator.GetBytes,
+            node.Time,
+            settings.Bearer
+        );
         var logins = _apis.Only(ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate);
-        var gate = new AuthenticationGate(_authenticator, new RequestDispatcher(logins, _core.Access, node.Time) { Refusal = "needs a login. The client has none, or its session is over" });
-        var dispatcher = new RequestDispatcher(_apis, _core.Access, node.Time, Quotas) { MaxElements = node.Work.RequestElements };
-        _listeners = new ClientListeners(dispatcher, SlowRequests, Limits, _core.Memory, node.Time, node.Loggers, gate, settings.Tls, Quotas)
+        var gate = new AuthenticationGate(
+            _authenticator,
+            new RequestDispatcher(logins, _core.Access, node.Time)
+            {
+                Refusal = "needs a login. The client has none, or its session is over",
+            }
+        );
+        var dispatcher = new RequestDispatcher(_apis, _core.Access, node.Time, Quotas)
+        {
+            MaxElements = node.Work.RequestElements,
+        };
+        _listeners = new ClientListeners(
+            dispatcher,
+            SlowRequests,
+            Limits,
+            _core.Memory,
+            node.Time,
+            node.Loggers,
+            gate,
+            settings.Tls,
+            Quotas
+        )
         {
             Sockets = new SocketMemory(node.Work.MemoryBytes, settings.Network.Sendfile),
-            EncryptedHosts = [.. settings.Listeners.Where(l => l.Protocol.IsEncrypted).Select(l => settings.Advertised[l.Name].Host)],
+            EncryptedHosts =
+            [
+                .. settings.Listeners.Where(l => l.Protocol.IsEncrypted).Select(l => settings.Advertised[l.Name].Host),
+            ],
         };
         _canary = settings.Canary.Enabled ? NewCanary() : null;
     }
@@ -137,7 +160,8 @@ public sealed class KafkaBroker : IAsyncDisposable
     internal ClientQuotas Quotas { get; }
 
     /// <summary>The time that clients had to pause for a quota since the start, by the quota's key.</summary>
-    public IEnumerable<(string Quota, TimeSpan Paused)> PausedByQuota => Enum.GetValues<QuotaKind>().Select(kind => (QuotaLookup.KeyOf(kind), Quotas.Paused(kind)));
+    public IEnumerable<(string Quota, TimeSpan Paused)> PausedByQuota =>
+        Enum.GetValues<QuotaKind>().Select(kind => (QuotaLookup.KeyOf(kind), Quotas.Paused(kind)));
 
     /// <summary>Clients that are connected.</summary>
     public int ActiveConnections => _listeners.ActiveConnections;
@@ -146,7 +170,8 @@ public sealed class KafkaBroker : IAsyncDisposable
     public bool CanAdmitNewAddress => _listeners.CanAdmitNewAddress;
 
     /// <summary>True while no listener has memory for one more connection. No lock.</summary>
-    public bool ConnectionsLackMemory => !_core.Memory.HasRoomForConnection(isEncrypted: _settings.Listeners.All(l => l.Protocol.IsEncrypted));
+    public bool ConnectionsLackMemory =>
+        !_core.Memory.HasRoomForConnection(isEncrypted: _settings.Listeners.All(l => l.Protocol.IsEncrypted));
 
     /// <summary>Lets go of memory that is only kept for the next request.</summary>
     public void GiveBackMemory()
@@ -165,19 +190,20 @@ public sealed class KafkaBroker : IAsyncDisposable
     public long TotalConnections => _listeners.TotalConnections;
 
     /// <summary>Connections and the memory of requests, beside their limits.</summary>
-    public NetworkLoad NetworkLoad => new()
-    {
-        ConnectionsLimit = Limits().EffectiveMaxConnections,
-        RefusedByLimit = _listeners.Refused.MaxConnections,
-        RefusedByAddress = _listeners.Refused.MaxConnectionsPerIp,
-        RefusedByMemory = _listeners.Refused.ConnectionMemory,
-        ConnectionMemoryBytes = _core.Memory.Used,
-        ConnectionMemoryLimitBytes = _core.Memory.Limit,
-        RequestsInFlight = _listeners.InFlight,
-        RequestsWaiting = _core.Memory.Requests.Waiting,
-        RequestMemoryBytes = _core.Memory.Requests.Used,
-        RequestMemoryLimitBytes = _core.Memory.Requests.Limit,
-    };
+    public NetworkLoad NetworkLoad =>
+        new()
+        {
+            ConnectionsLimit = Limits().EffectiveMaxConnections,
+            RefusedByLimit = _listeners.Refused.MaxConnections,
+            RefusedByAddress = _listeners.Refused.MaxConnectionsPerIp,
+            RefusedByMemory = _listeners.Refused.ConnectionMemory,
+            ConnectionMemoryBytes = _core.Memory.Used,
+            ConnectionMemoryLimitBytes = _core.Memory.Limit,
+            RequestsInFlight = _listeners.InFlight,
+            RequestsWaiting = _core.Memory.Requests.Waiting,
+            RequestMemoryBytes = _core.Memory.Requests.Used,
+            RequestMemoryLimitBytes = _core.Memory.Requests.Limit,
+        };
 
     /// <summary>The number of concurrent activities: two sides of each connection, each unanswered request, the groups' shards, the loop of the local partitions.</summary>
     public int Activities => (2 * _listeners.ActiveConnections) + _listeners.InFlight + _core.Groups.ShardCount + 1;
@@ -187,7 +213,8 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>Takes a client that has connected to the admin API.</summary>
     /// <param name="listener">The name by which the audit trail knows the API's address.</param>
-    public AdminClient NewAdminClient(string listener, IPEndPoint remote) => new(_core.Access, _authenticator, listener, remote);
+    public AdminClient NewAdminClient(string listener, IPEndPoint remote) =>
+        new(_core.Access, _authenticator, listener, remote);
 
     /// <summary>Gives the admin API its way into the broker. The caller disposes it before the broker.</summary>
     public AdminBackend NewAdminBackend() => new(this, _core, _listeners);
@@ -221,7 +248,9 @@ public sealed class KafkaBroker : IAsyncDisposable
 
     /// <summary>The groups of all nodes by their ids, as far as this node knows them; null on a single node.</summary>
     public async ValueTask<IReadOnlyList<GroupFigures>?> KnownGroupsAsync(CancellationToken cancellation) =>
-        _core.Cluster is not { } cluster ? null : await cluster.Positions.GroupsAsync(cancellation).ConfigureAwait(false);
+        _core.Cluster is not { } cluster
+            ? null
+            : await cluster.Positions.GroupsAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>The same as <see cref="OtherGroups"/>, for <see cref="KnownGroupsAsync"/>.</summary>
     public GroupCounters OtherKnownGroups => _core.Readers.Measured.Other;
@@ -230,18 +259,26 @@ public sealed class KafkaBroker : IAsyncDisposable
     /// <param name="groups">The result of <see cref="GroupsAsync"/>.</param>
     /// <param name="image">Says which topics there are.</param>
     /// <param name="cancellation">The asker is gone.</param>
-    public ValueTask<LagSnapshot> LagsAsync(IReadOnlyList<GroupFigures> groups, ClusterImage image, CancellationToken cancellation) =>
-        _core.Lags.TakeAsync(groups, image, cancellation);
+    public ValueTask<LagSnapshot> LagsAsync(
+        IReadOnlyList<GroupFigures> groups,
+        ClusterImage image,
+        CancellationToken cancellation
+    ) => _core.Lags.TakeAsync(groups, image, cancellation);
 
     /// <inheritdoc cref="QueueRisks.TakeAsync"/>
-    public ValueTask<List<QueueRisk>> QueueRisksAsync(IReadOnlyList<GroupFigures> groups, ClusterImage image, CancellationToken cancellation) =>
-        _core.Risks.TakeAsync(groups, OtherKnownGroups, image, cancellation);
+    public ValueTask<List<QueueRisk>> QueueRisksAsync(
+        IReadOnlyList<GroupFigures> groups,
+        ClusterImage image,
+        CancellationToken cancellation
+    ) => _core.Risks.TakeAsync(groups, OtherKnownGroups, image, cancellation);
 
     /// <summary>How often a group has committed offsets, by topic id; <see cref="Guid.Empty"/> stands for all topics that are counted together.</summary>
-    public IReadOnlyList<(Guid TopicId, long Commits)> CommitsOf(string group) => _core.Groups.Metrics.Commits.Of(group);
+    public IReadOnlyList<(Guid TopicId, long Commits)> CommitsOf(string group) =>
+        _core.Groups.Metrics.Commits.Of(group);
 
     /// <summary>How many records were deleted before a group had read them. The default id stands for the partitions that are counted together.</summary>
-    public IReadOnlyList<(TopicIdPartition Partition, long Records)> LostBy(string group) => _core.Readers.Losses.Of(group);
+    public IReadOnlyList<(TopicIdPartition Partition, long Records)> LostBy(string group) =>
+        _core.Readers.Losses.Of(group);
 
     /// <summary>Binds, registers, leads its partitions, then serves.</summary>
     /// <exception cref="IOException">A listener cannot be bound.</exception>
@@ -251,24 +288,40 @@ public sealed class KafkaBroker : IAsyncDisposable
         Bound = await _listeners.StartAsync(_settings.Listeners, cancellation).ConfigureAwait(false);
         Endpoints =
         [
-            .. _settings.Listeners.Select((listener, i) =>
-            {
-                var (host, port) = _settings.Advertised[listener.Name];
-                return new BrokerEndpoint(listener.Name, host, port ?? Bound[i][0].Port, (short)listener.Protocol);
-            }),
+            .. _settings.Listeners.Select(
+                (listener, i) =>
+                {
+                    var (host, port) = _settings.Advertised[listener.Name];
+                    return new BrokerEndpoint(listener.Name, host, port ?? Bound[i][0].Port, (short)listener.Protocol);
+                }
+            ),
         ];
         var isNew = _node.Metadata.Image.BrokerOrNull(_node.NodeId) is null;
-        var registration = new RegisterBroker(Guid.NewGuid(), _node.NodeId, _core.Start.IncarnationId ?? Guid.NewGuid(), [.. Endpoints], _settings.Rack, StartFenced: _core.Cluster is not null)
+        var registration = new RegisterBroker(
+            Guid.NewGuid(),
+            _node.NodeId,
+            _core.Start.IncarnationId ?? Guid.NewGuid(),
+            [.. Endpoints],
+            _settings.Rack,
+            StartFenced: _core.Cluster is not null
+        )
         {
             DirectoryId = _core.Start.DirectoryId,
             MinInSyncReplicas = _node.Configs.TopicConfig(ClusterImage.Empty, topic: null).MinInsyncReplicas,
-            MayHaveLostRecords = _core.Start.MayHaveLostRecords
-                || (_core.Start.HasCrashed && _core.Cluster is not null && MetadataVersions.Of(_node.Metadata.Image) >= MetadataVersions.ComparedLogs),
+            MayHaveLostRecords =
+                _core.Start.MayHaveLostRecords || (_core.Start.HasCrashed && _core.Cluster is not null),
         };
-        await (_core.Cluster?.RegisterAsync(registration, cancellation) ?? _registration.StartAsync(registration, cancellation)).ConfigureAwait(false);
+        await (
+            _core.Cluster?.RegisterAsync(registration, cancellation)
+            ?? _registration.StartAsync(registration, cancellation)
+        ).ConfigureAwait(false);
         if (isNew && _core.Cluster is null)
         {
-            await _node.Audit.RecordOnDiskAsync(new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_node.NodeId}", "Register")).ConfigureAwait(false);
+            await _node
+                .Audit.RecordOnDiskAsync(
+                    new AuditEvent(AuditType.ClusterJoin, AuditOrigin.Broker, $"Broker:{_node.NodeId}", "Register")
+                )
+                .ConfigureAwait(false);
         }
 
         Task rules = _node.Authorizer?.CatchUpAsync() ?? Task.CompletedTask;
@@ -289,7 +342,9 @@ public sealed class KafkaBroker : IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellation)
     {
         _stopped = true;
-        await (_core.Cluster?.LeaveAsync(() => ActiveConnections > 0, cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (
+            _core.Cluster?.LeaveAsync(() => ActiveConnections > 0, cancellation) ?? Task.CompletedTask
+        ).ConfigureAwait(false);
         var canaryEnded = EndCanaryAsync();
         var drained = _listeners.DrainAsync(cancellation);
         await KeepGroupsAsync().ConfigureAwait(false);
@@ -300,7 +355,9 @@ public sealed class KafkaBroker : IAsyncDisposable
         await drained.ConfigureAwait(false);
         if (_core.Cluster is null)
         {
-            _node.Audit.Record(new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_node.NodeId}", "Shutdown"));
+            _node.Audit.Record(
+                new AuditEvent(AuditType.ClusterLeave, AuditOrigin.Broker, $"Broker:{_node.NodeId}", "Shutdown")
+            );
         }
     }
 
@@ -357,7 +414,15 @@ public sealed class KafkaBroker : IAsyncDisposable
         var apis = new ApiRegistry(node.Time, settings.Measuring.Buckets)
             .Add(new ProduceHandler(_core.Producing with { Lookup = lookup, Tracing = null }))
             .Add(new FetchHandler(_core.Fetching with { Lookup = lookup }, _core.Sessions, tracing: null));
-        return new Canary(settings.Canary, topic, new RequestDispatcher(apis, AccessControl.AllowAll, node.Time), _listeners, node.Logs, node.Time, new CanaryEvents(logger));
+        return new Canary(
+            settings.Canary,
+            topic,
+            new RequestDispatcher(apis, AccessControl.AllowAll, node.Time),
+            _listeners,
+            node.Logs,
+            node.Jobs,
+            new CanaryEvents(logger)
+        );
     }
 
     // Metrics are read until the very end, and groups are gone before it. A shard that does not answer is not worth a late stop.

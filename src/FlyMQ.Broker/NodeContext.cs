@@ -1,3 +1,4 @@
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
@@ -35,6 +36,9 @@ public sealed record NodeContext
     public IAuditTrail Audit { get; init; } = NoAuditTrail.Instance;
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>Makes the background jobs, on the clock of <see cref="Time"/>.</summary>
+    public required JobBoard Jobs { get; init; }
 
     public required ILoggerFactory Loggers { get; init; }
 

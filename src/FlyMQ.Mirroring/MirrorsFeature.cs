@@ -52,8 +52,14 @@ public sealed class MirrorsFeature : IFeature
     public void AddApis(ApiRegistry apis)
     {
         var (metadata, time) = (Core.Node.Metadata, Core.Node.Time);
-        apis.Wrap<MetadataRequest, MetadataResponse>(inner => new SchemaTellingHandler(new CopyTellingHandler(inner, metadata), metadata, time));
-        apis.Wrap<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(inner => new UserTellingHandler(inner, metadata, time));
+        apis.Wrap<MetadataRequest, MetadataResponse>(inner => new SchemaTellingHandler(
+            new CopyTellingHandler(inner, metadata),
+            metadata,
+            time
+        ));
+        apis.Wrap<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
+            inner => new UserTellingHandler(inner, metadata, time)
+        );
     }
 
     public void Start() => _control = StartControl?.Invoke();
@@ -67,6 +73,19 @@ public sealed class MirrorsFeature : IFeature
         var node = Core.Node;
         var events = new MirrorEvents(node.Loggers.CreateLogger("FlyMQ.Mirrors"));
         var readers = Core.Memory.Threads.FileReaders;
-        return new(new MirrorParts(node.Metadata, Core.Partitions, node.Logs, Seal, node.Work, node.Guard, readers, node.Time, events, SchemaCopies), node.Failed);
+        return new(
+            new MirrorParts(
+                node.Metadata,
+                Core.Partitions,
+                node.Logs,
+                Seal,
+                node.Work,
+                node.Guard,
+                readers,
+                node.Jobs,
+                events,
+                SchemaCopies
+            )
+        );
     }
 }

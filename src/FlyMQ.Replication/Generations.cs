@@ -1,3 +1,4 @@
+using FlyMQ.Base.Jobs;
 using FlyMQ.Base.Threads;
 using FlyMQ.Metadata;
 
@@ -40,11 +41,7 @@ public sealed class Generations(
     {
         try
         {
-            if (upkeep.Begin(metadata.Image, brokerEpoch) is not { } command)
-            {
-                return true;
-            }
-
+            var command = upkeep.Begin(brokerEpoch);
             _failure = null;
             if (await metadata.ProposeAsync(command, ending).ConfigureAwait(false) is { IsOk: false } refusal)
             {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Base.Threads;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;

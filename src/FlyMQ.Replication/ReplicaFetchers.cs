@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Base.Threads;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Control;
@@ -33,7 +34,7 @@ internal sealed class ReplicaFetchers(
     // Guards the table and the start.
     private readonly Lock _gate = new();
     private readonly Dictionary<int, Source> _sources = [];
-    private (BackgroundLoops Loops, long BrokerEpoch)? _started;
+    private (Job Job, long BrokerEpoch)? _started;
 
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
@@ -64,11 +65,11 @@ internal sealed class ReplicaFetchers(
         }
     }
 
-    public void Start(BackgroundLoops loops, long brokerEpoch)
+    public void Start(Job job, long brokerEpoch)
     {
         lock (_gate)
         {
-            _started = (loops, brokerEpoch);
+            _started = (job, brokerEpoch);
             foreach (var (node, source) in _sources)
             {
                 StartLoop(node, source);
@@ -78,9 +79,9 @@ internal sealed class ReplicaFetchers(
 
     private void StartLoop(int node, Source source)
     {
-        if (_started is var (loops, brokerEpoch))
+        if (_started is var (job, brokerEpoch))
         {
-            loops.Start($"Fetching from node {node}", ending => RunAsync(node, source, brokerEpoch, ending));
+            job.Start($"fetching from node {node}", ending => RunAsync(node, source, brokerEpoch, ending));
         }
     }
 
@@ -107,7 +108,7 @@ internal sealed class ReplicaFetchers(
             await logs.WaitForRoomAsync(ending).ConfigureAwait(false);
             await threads.EnterAsync();
             request.ResetWrittenCount();
-            fetcher.Halvings = attempts.Halvings(metadata.Image);
+            fetcher.Halvings = attempts.Halvings;
             fetcher.WriteFetch(request, brokerEpoch);
             var (askedAtMs, silence) = (NowMs, TimeSpan.FromMilliseconds(attempts.SilenceMs));
             ReadOnlyMemory<byte> answer;
@@ -141,7 +142,7 @@ internal sealed class ReplicaFetchers(
             attempts.OnAnswer(answer.Length, askedAtMs, NowMs);
             await threads.EnterAsync();
             var mayGoOn = fetcher.Apply(answer);
-            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly(metadata.Image);
+            fetcher.IsEarly = mayGoOn && attempts.FetchesEarly;
             await fetcher.WhenFlushedAsync(FlushWaitMs).ConfigureAwait(false);
             if (!mayGoOn)
             {

@@ -13,13 +13,7 @@ namespace FlyMQ.Replication;
 /// own log is damaged or its disk is full. It also reports the logs that an election has to compare. It only decides;
 /// the caller proposes the commands.
 /// </summary>
-public sealed class ReplicaUpkeep(
-    int nodeId,
-    PartitionSet partitions,
-    ILogStore logs,
-    long maxLagMs,
-    Func<Guid> newId
-)
+public sealed class ReplicaUpkeep(int nodeId, PartitionSet partitions, ILogStore logs, long maxLagMs, Func<Guid> newId)
 {
     private const int PartitionsOfCommand = 2000;
 

@@ -45,7 +45,10 @@ public sealed class ShareGroupsFeature : IFeature
         Services.Shares.All.Count(static share => share.IsStuck) is > 0 and var stuck
             ?
             [
-                new("queue_full", $"Share groups read no new jobs in {stuck} partition(s), because too many are delayed, blocked or dying. flymq-cli groups why has the cause.")
+                new(
+                    "queue_full",
+                    $"Share groups read no new jobs in {stuck} partition(s), because too many are delayed, blocked or dying. flymq-cli groups why has the cause."
+                )
                 {
                     IsOfGroups = true,
                 },

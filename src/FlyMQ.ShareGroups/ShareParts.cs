@@ -10,6 +10,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Configs;
 using FlyMQ.Partitions;
 using FlyMQ.Quorum.Nodes;
+using FlyMQ.Records;
 using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.ShareGroups;
@@ -53,6 +54,12 @@ public sealed record ShareParts
     /// <exception cref="NoMemoryException">It did not come in time.</exception>
     public ValueTask<HeavyWork.Place> ClaimToOpenAsync(IPAddress client, CancellationToken abandoned) =>
         Heavy.WaitToDecompressAsync(client, copiedBytes: Work.OpenedBytes, abandoned);
+
+    /// <summary>The caller disposes them.</summary>
+    public NodeCalls NewCalls() => new(NodeId, Nodes, Time, Events.NoAnswer);
+
+    public int LeaderOf(TopicIdPartition partition) =>
+        Metadata.Image.PartitionOrNull(partition)?.Leader ?? PartitionImage.NoLeader;
 
     public ShareRules RulesOf(string group)
     {

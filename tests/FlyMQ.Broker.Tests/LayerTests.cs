@@ -11,14 +11,14 @@ public sealed partial class LayerTests
     public void No_project_references_a_higher_one_or_shows_its_internals_to_another()
     {
         var ranks = Ranks("project");
-        foreach (var path in Directory.GetDirectories(InRepository("src"), "FlyMQ.*"))
+        var folders = Directory.GetDirectories(InRepository("src"));
+        foreach (var path in folders.SelectMany(folder => Directory.GetFiles(folder, "*.csproj")))
         {
-            var name = Path.GetFileName(path)["FlyMQ.".Length..];
-            var text = File.ReadAllText($"{path}/FlyMQ.{name}.csproj");
+            var name = Path.GetFileNameWithoutExtension(path)["FlyMQ.".Length..];
+            var text = File.ReadAllText(path);
             Assert.DoesNotContain(Captured(Reference(), text), other => ranks[other] < ranks[name]);
-            Assert.All(
-                Captured(Friend(), text),
-                friend => Assert.True(Directory.Exists(InRepository($"tests/{friend}")), $"{friend} sees into {name}.")
+            Assert.All(Captured(Friend(), text), friend =>
+                Assert.True(Directory.Exists(InRepository($"tests/{friend}")), $"{friend} sees into {name}.")
             );
         }
     }
@@ -50,16 +50,7 @@ public sealed partial class LayerTests
             .SelectMany((line, rank) => line.Split('|')[1].Split(',').Select(name => (name.Trim(), rank)))
             .ToDictionary();
 
-    private static string InRepository(string path)
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "FlyMQ.slnx")))
-        {
-            folder = Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("No repository found.");
-        }
-
-        return Path.Combine(folder, path);
-    }
+    private static string InRepository(string path) => Path.Combine(Repository.Root, path);
 
     private static IEnumerable<string> Captured(Regex pattern, string text) =>
         pattern.Matches(text).Select(match => match.Groups[1].Value);

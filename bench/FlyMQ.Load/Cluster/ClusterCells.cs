@@ -11,8 +11,7 @@ internal static class ClusterCells
     // A batch each 5 ms is the default linger of Kafka's producer.
     public static readonly Settings Paced = Cells.Sustained with { BatchesPerSecond = 200, BatchRecords = 50 };
 
-    /// <param name="peer">The folder of Apache Kafka.</param>
-    public static IReadOnlyList<Cell> All(string peer) =>
+    public static IReadOnlyList<Cell> All =>
         [
             new ClusterRateCell("rate", "10,000 records/s, end to end", Paced),
             new ClusterProduceCell(
@@ -34,15 +33,7 @@ internal static class ClusterCells
             },
             new BareCell("bare", "journal and segments without a broker, one copy", 1),
             new ClusterProduceCell("1000p", "64 KiB batches, 1,000 partitions", Large with { Partitions = 1000 }),
-            new ProducerPerformanceCell(
-                "java",
-                "Java producer: idempotence, lz4, TLS",
-                Large with
-                {
-                    Partitions = 12,
-                },
-                peer
-            ),
+            new ProducerPerformanceCell("java", "Java producer: idempotence, lz4, TLS", Large with { Partitions = 12 }),
             new CatchUpCell("catch-up", "an empty replica catches up", Large with { Partitions = 12 }),
         ];
 }

@@ -33,7 +33,11 @@ internal static class MirrorAudit
 
         var origin = call.Caller.Origin(call.Caller.ClientId) with { Api = call.Route };
         var happened = new AuditEvent(AuditType.MirrorChange, origin, $"Mirror:{mirror}", action) { Changes = changes };
-        List<AuditEvent> events = [happened, .. RuleEvents.Of(call.Image, addedRules ?? [], removedRules ?? [], origin)];
+        List<AuditEvent> events =
+        [
+            happened,
+            .. RuleEvents.Of(call.Image, addedRules ?? [], removedRules ?? [], origin),
+        ];
         if (call.Node.Audit.ProblemOfSize(events) is not null && events.Count > 1)
         {
             events =

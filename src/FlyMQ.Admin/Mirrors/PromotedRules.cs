@@ -1,6 +1,5 @@
 using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
-using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Mirrors;
@@ -71,7 +70,10 @@ internal static class PromotedRules
         HashSet<AclRule> wanted = [.. scope.Wanted(source, mayHold).Take(AccessComparison.MaxRules + 1)];
         if (wanted.Count > AccessComparison.MaxRules)
         {
-            warnings.Note("acls_refused", $"The rules stay as they are, because they would be more than {AccessComparison.MaxRules}.");
+            warnings.Note(
+                "acls_refused",
+                $"The rules stay as they are, because they would be more than {AccessComparison.MaxRules}."
+            );
             return null;
         }
 

@@ -16,7 +16,13 @@ using FlyMQ.Tiering.Adopting;
 namespace FlyMQ.Admin.Nodes;
 
 /// <summary>Collects the figures of this node.</summary>
-internal sealed class NodeReporter(AdminBackend backend, AdminFeatures features, BrokerWatch watch, History history, TrailChecker? trail)
+internal sealed class NodeReporter(
+    AdminBackend backend,
+    AdminFeatures features,
+    BrokerWatch watch,
+    History history,
+    TrailChecker? trail
+)
 {
     private readonly long _startedAt = backend.Node.Time.GetTimestamp();
 
@@ -53,7 +59,10 @@ internal sealed class NodeReporter(AdminBackend backend, AdminFeatures features,
             ReportKind.Mirror => new(Node, Mirror: MirrorReports.Of(features.Mirrors, request.Mirror!, request.Topics)),
             ReportKind.MirroredTransactions => new(
                 Node,
-                Mirror: await Task.Run(() => MirrorReports.Of(features.Mirrors, request.Mirror!, null, readsLogs: true), aborted)
+                Mirror: await Task.Run(
+                    () => MirrorReports.Of(features.Mirrors, request.Mirror!, null, readsLogs: true),
+                    aborted
+                )
             ),
             ReportKind.MirroredOffsets => new(
                 Node,

@@ -140,10 +140,7 @@ internal static class Adoption
     private static async Task<StrangersCatalog> FindAsync(AdminCall call)
     {
         const string None = "Tiering is not stopped by another cluster's catalog, so there is nothing to adopt.";
-        if (
-            (await call.CurrentImageAsync()).Tiers?.Stranger is null
-            || call.Features.Tiering.Tiers is not { } tiers
-        )
+        if ((await call.CurrentImageAsync()).Tiers?.Stranger is null || call.Features.Tiering.Tiers is not { } tiers)
         {
             throw Refusal(Status409Conflict, None);
         }

@@ -158,10 +158,7 @@ internal static class Redrive
         var reached = batches is null
             ? starts[partition]
             : batches.Reached ?? (start >= fetched[0].HighWatermark ? end : start);
-        using var claim = await call.Features.Sharing.Parts.ClaimToOpenAsync(
-            call.Caller.Network,
-            call.Aborted
-        );
+        using var claim = await call.Features.Sharing.Parts.ClaimToOpenAsync(call.Caller.Network, call.Aborted);
         foreach (var (bytes, header) in batches?.Visible ?? [])
         {
             if (letters.Count >= MaxLetters)

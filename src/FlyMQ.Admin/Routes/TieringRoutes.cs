@@ -77,9 +77,7 @@ internal static class TieringRoutes
             call.Features.Tiering.HasBucket,
             OptionsOf(call).TrashMs / TimeSpan.MillisecondsPerHour,
             tiers is { CatalogAtMs: > 0 } ? DateTimeOffset.FromUnixTimeMilliseconds(tiers.CatalogAtMs) : null,
-            tiers?.Stranger is { } stranger
-                ? call.Features.Tiering.Tiers?.Bucket.Keys.Of(stranger)
-                : null,
+            tiers?.Stranger is { } stranger ? call.Features.Tiering.Tiers?.Bucket.Keys.Of(stranger) : null,
             call.Image.TopicsWithTrash.Sum(topic => topic.Pointers.Count(pointer => !pointer.Sources.IsEmpty)),
             [
                 .. reports

@@ -6,12 +6,7 @@ namespace FlyMQ.Broker.Requests;
 /// <param name="atLogin">The user as it was before its password was checked.</param>
 /// <param name="userOrNull">Finds a user in the newest metadata.</param>
 /// <param name="loggedOut">Tells the audit trail.</param>
-public sealed class AdminSession(
-    string user,
-    UserImage? atLogin,
-    Func<string, UserImage?> userOrNull,
-    Action loggedOut
-)
+public sealed class AdminSession(string user, UserImage? atLogin, Func<string, UserImage?> userOrNull, Action loggedOut)
 {
     private int _hasEnded;
 

@@ -46,12 +46,18 @@ public sealed class TieringFeature : IFeature
 
             if (TierLoss.In(_core.Node.Metadata.Image).Count() is > 0 and var incomplete)
             {
-                yield return new("tiering_incomplete", $"The bucket has lost records of {incomplete} partition{(incomplete == 1 ? "" : "s")}; flymq-cli tiering status says which.");
+                yield return new(
+                    "tiering_incomplete",
+                    $"The bucket has lost records of {incomplete} partition{(incomplete == 1 ? "" : "s")}; flymq-cli tiering status says which."
+                );
             }
 
             if (Tiers?.Parts.Events.HasFailed == true)
             {
-                yield return new("tiering_failing", "Tiered storage has had a failure in the last two minutes; the broker's log says which and why.");
+                yield return new(
+                    "tiering_failing",
+                    "Tiered storage has had a failure in the last two minutes; the broker's log says which and why."
+                );
             }
 
             if (Tiers?.HoldWarning is { } warning)
@@ -73,7 +79,10 @@ public sealed class TieringFeature : IFeature
             _core.Groups,
             _core.Transactions.Coordinator,
             _core.Node.Nodes,
-            Settings with { AgeMsOf = (id, offset) => (long)(_core.Arrivals.AgeOf(id, offset) * 1000 ?? 0) },
-            _core.Node.Failed
+            Settings with
+            {
+                AgeMsOf = (id, offset) => (long)(_core.Arrivals.AgeOf(id, offset) * 1000 ?? 0),
+            },
+            _core.Node.Jobs
         );
 }

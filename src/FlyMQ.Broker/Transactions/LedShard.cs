@@ -166,6 +166,5 @@ internal sealed class LedShard : ITransactionListener, IShardOwner
 /// <param name="Bytes">The memory that the question keeps while it waits.</param>
 public readonly record struct Asker(IPAddress? Network, long Bytes, CancellationToken Abandoned)
 {
-    public static Asker Of(RequestContext request) =>
-        new(request.Client.Network, request.MemoryBytes, request.Aborted);
+    public static Asker Of(RequestContext request) => new(request.Client.Network, request.MemoryBytes, request.Aborted);
 }

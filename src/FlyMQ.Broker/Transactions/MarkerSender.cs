@@ -1,4 +1,4 @@
-using System.Buffers;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Quorum.Nodes;
@@ -9,14 +9,11 @@ namespace FlyMQ.Broker.Transactions;
 /// <summary>Brings a transaction's marker to the leaders of its partitions, wherever they are. Any thread.</summary>
 public sealed class MarkerSender : IDisposable
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10),
-        LongestPause = TimeSpan.FromMilliseconds(320);
+    private static readonly Backoff Retries = new(FirstMs: 10, LongestMs: 320);
 
     /// <summary>Longer than a change of leader takes.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
 
-    private readonly int _nodeId;
-    private readonly LocalMarkers _local;
     private readonly IMetadataQuorum _metadata;
     private readonly NodeCalls _calls;
     private readonly TimeProvider _time;
@@ -32,9 +29,11 @@ public sealed class MarkerSender : IDisposable
         TransactionEvents events
     )
     {
-        (_nodeId, _local, _metadata, _time, _events) = (nodeId, local, metadata, time, events);
-        _calls = new NodeCalls(nodes, NodeApi.WriteMarkers, time, events.NoAnswer);
-        nodes?.Serve(NodeApi.WriteMarkers, HandleAsync);
+        (_metadata, _time, _events) = (metadata, time, events);
+        _calls = new NodeCalls(nodeId, nodes, time, events.NoAnswer);
+        _calls.Serve(NodeMessages.WriteMarkers, (asked, caller) =>
+            new(local.WriteAsync(asked.Marker, asked.Partitions, caller.Abandoned))
+        );
     }
 
     /// <summary>Completes when each partition has committed the marker, or is deleted.</summary>
@@ -46,7 +45,7 @@ public sealed class MarkerSender : IDisposable
         CancellationToken ending
     )
     {
-        var (began, pause, hasWarned) = (_time.GetTimestamp(), FirstPause, false);
+        var (began, failures, hasWarned) = (_time.GetTimestamp(), 0, false);
         while (await TryAsync(marker, partitions, ending).ConfigureAwait(false) is [var first, ..] failed)
         {
             if (!hasWarned && _time.GetElapsedTime(began) > WarnAfter)
@@ -56,8 +55,7 @@ public sealed class MarkerSender : IDisposable
                 _events.MarkerDelayed(TransactionEvents.Short(transactionalId), topic, index, first.Error);
             }
 
-            await Task.Delay(pause, _time, ending).ConfigureAwait(false);
-            pause = pause < LongestPause ? 2 * pause : pause;
+            await Task.Delay(Retries.Pause(failures++), _time, ending).ConfigureAwait(false);
             partitions = failed.Select(failure => failure.Partition);
         }
     }
@@ -91,22 +89,11 @@ public sealed class MarkerSender : IDisposable
         CancellationToken ending
     )
     {
-        ErrorCode[]? errors;
-        if (leader is not { } node)
-        {
-            errors = await ConfirmDeletionAsync(partitions, ending).ConfigureAwait(false);
-        }
-        else if (node == _nodeId)
-        {
-            errors = await _local.WriteAsync(marker, partitions, ending).ConfigureAwait(false);
-        }
-        else
-        {
-            var request = NodeMessages.Encode(marker, partitions);
-            var answer = await _calls.AskAsync(node, request, ending).ConfigureAwait(false);
-            errors = answer is null ? null : NodeMessages.DecodeErrors(answer);
-        }
-
+        var errors = leader is { } node
+            ? await _calls
+                .TryAskAsync(NodeMessages.WriteMarkers, node, (marker, partitions), ending)
+                .ConfigureAwait(false)
+            : await ConfirmDeletionAsync(partitions, ending).ConfigureAwait(false);
         return partitions.Select((partition, i) => new Outcome(partition, errors?[i] ?? ErrorCode.LeaderNotAvailable));
     }
 
@@ -118,13 +105,6 @@ public sealed class MarkerSender : IDisposable
     {
         await _metadata.ReadBarrierAsync(ending).ConfigureAwait(false);
         return [.. partitions.Select(one => LeaderOf(one) is null ? ErrorCode.None : ErrorCode.LeaderNotAvailable)];
-    }
-
-    private async ValueTask HandleAsync(INodePeer peer, ReadOnlyMemory<byte> request, IBufferWriter<byte> answer)
-    {
-        var (marker, partitions) = NodeMessages.DecodeMarker(request);
-        var errors = await _local.WriteAsync(marker, partitions, peer.Closed).ConfigureAwait(false);
-        answer.Write(NodeMessages.Encode(errors));
     }
 
     private readonly record struct Outcome((string Topic, int Partition) Partition, ErrorCode Error);

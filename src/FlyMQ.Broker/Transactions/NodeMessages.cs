@@ -1,5 +1,6 @@
 using FlyMQ.Coordination.Transactions;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 
 namespace FlyMQ.Broker.Transactions;
@@ -13,9 +14,26 @@ public sealed record Verification(
     bool Adds
 );
 
-/// <summary>The bytes of the two requests about transactions that nodes send each other, and of their answers.</summary>
+/// <summary>The two calls about transactions between nodes, and their bytes.</summary>
 internal static class NodeMessages
 {
+    public static NodeCall<Verification, TransactionVerdict> Verify { get; } =
+        new(
+            NodeApi.VerifyTransaction,
+            new(question => Encode(question), DecodeVerification),
+            new(verdict => Encode(verdict), DecodeVerdict)
+        );
+
+    public static NodeCall<
+        (TransactionMarker Marker, List<(string Topic, int Partition)> Partitions),
+        ErrorCode[]
+    > WriteMarkers { get; } =
+        new(
+            NodeApi.WriteMarkers,
+            new(sent => Encode(sent.Marker, sent.Partitions), DecodeMarker),
+            new(errors => Encode(errors), DecodeErrors)
+        );
+
     public static byte[] Encode(Verification question) =>
         Written(writer =>
         {

@@ -7,6 +7,7 @@ using FlyMQ.Admin.Routes;
 using FlyMQ.Admin.Routing;
 using FlyMQ.Admin.Trails;
 using FlyMQ.Base.Files;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Logging;
@@ -59,6 +60,7 @@ public sealed class BrokerHost : IRunningBroker
     private readonly Action<string> _failed;
     private readonly IFiles _files;
     private readonly Embedding? _embedding;
+    private JobBoard _jobs = null!;
     private int _nodeId;
     private Guid _directoryId;
     private readonly AdminCounts _adminCounts = new();
@@ -117,8 +119,9 @@ public sealed class BrokerHost : IRunningBroker
         {
             var logger = loggers.CreateLogger("FlyMQ.Server");
             var clock = LastTimeFile.ClockOf(files, options.DataDir, time, options.Cluster.IsCluster, logger);
+            host._jobs = new JobBoard(clock, new ServerEvents(logger).JobFailed, failed);
             await host.RunAsync(options, loggers, levels, watch, clock, cancellation);
-            host._lastTime = new LastTimeFile(files, options.DataDir, clock, logger);
+            host._lastTime = new LastTimeFile(files, options.DataDir, clock, host._jobs, logger);
             return host;
         }
         catch (Exception e) when (e is JournalDamagedException or StorageFullException or InvalidDataException or InvalidOperationException)
@@ -138,6 +141,7 @@ public sealed class BrokerHost : IRunningBroker
         var limits = _broker.NetworkLimits;
         return new ServingFacts
         {
+            FailedJobs = _jobs.Failed,
             StoreFailure = _logs.Failure,
             StorageFull = _logs.IsFull || _logs.LacksRoom,
             StorageLacksRoom = _logs.LacksRoom,
@@ -393,7 +397,7 @@ public sealed class BrokerHost : IRunningBroker
         _adminCluster = options.Admin.Enabled || options.Cluster.IsCluster || !_metadata.Image.Mirrors.IsEmpty ? new AdminCluster(_broker.NewAdminBackend(), Features, watch, trail, ThrottleSweeper.Start, events) { Codecs = codecs, Registry = registry } : null;
         var router = new Lazy<AdminRouter>(() => _adminRouter = new AdminRouter(AllRoutes.Map, _adminCluster!, endpoints, options.Schemas.Enabled ? registry : null, loggers));
         var api = new AdminApi(remote => _broker.NewAdminClient(AdminKeys.Section.Name, remote), router, _adminCounts, time, loggers) { Proxies = new(options.Admin.TrustedProxies, loggers) };
-        var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, loggers) : null;
+        var listener = options.Admin.Enabled ? new AdminListener(options.Admin.Listen, api, options.Admin.Tls ? _broker.UseAdminTls : null, _jobs, loggers) : null;
         AdminAddress.Announce(_files, options, listener?.Bound, isPartOfTrail: cluster is not null, events);
         return listener;
     }
@@ -421,7 +425,7 @@ public sealed class BrokerHost : IRunningBroker
         var schemas = options.Schemas;
         var api = new RegistryApi(
             parts, registry, remote => _broker.NewAdminClient(SchemaKeys.Section.Name, remote), new(options.Admin.TrustedProxies, loggers), new(loggers.CreateLogger("FlyMQ.Schemas"), schemas.IsAskedFor));
-        return new AdminListener(schemas.Listen, api, schemas.Tls ? _broker.UseAdminTls : null, loggers);
+        return new AdminListener(schemas.Listen, api, schemas.Tls ? _broker.UseAdminTls : null, _jobs, loggers);
     }
 
     // Exporters read certificates from files. A wrong file must stop the start before clients connect.
@@ -429,9 +433,9 @@ public sealed class BrokerHost : IRunningBroker
     {
         _tracing = options.Tracing.Enabled ? new OtlpTracing(options.Tracing, resource, loggers, time, (ulong)Random.Shared.NextInt64()) : null;
         _otlpMetrics = options.OtlpMetrics.Enabled
-            ? new OtlpMetrics(options.OtlpMetrics, resource, exports, time, loggers)
+            ? new OtlpMetrics(options.OtlpMetrics, resource, exports, _jobs, loggers)
             : null;
-        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, time, loggers) : null;
+        _clientMetrics = options.ClientMetrics.Forward is { } forward ? new ClientMetricsForwarder(forward, _jobs, loggers) : null;
     }
 
     /// <summary>Starts the metadata quorum. On the first start of a data folder it founds the cluster.</summary>
@@ -456,6 +460,7 @@ public sealed class BrokerHost : IRunningBroker
 
         _directoryId = identity.DirectoryId;
         identity.Require(_metadata.Image);
+        await new OldLevel(_metadata, _metadata.Nodes, time, loggers.CreateLogger("FlyMQ.Server")).RaiseAsync(cancellation);
         if (identity.IsUpgraded)
         {
             await InitialCredentials.MarkAsync(_metadata, options.DataDir, options.AdminPassword, cancellation);
@@ -480,6 +485,7 @@ public sealed class BrokerHost : IRunningBroker
         Guard = _guard!,
         Audit = _audit ?? (IAuditTrail)NoAuditTrail.Instance,
         Time = time,
+        Jobs = _jobs,
         Loggers = loggers,
         Failed = _failed,
     };

@@ -6,13 +6,7 @@ namespace FlyMQ.Hosting.Options;
 /// <param name="Tls">Whether clients connect with https.</param>
 /// <param name="IsAskedFor">The operator has set its address, or has switched it on.</param>
 /// <param name="AdmitsAnonymous">Whether a client without a password is served.</param>
-public sealed record SchemaOptions(
-    bool Enabled,
-    ListenAddress Listen,
-    bool Tls,
-    bool IsAskedFor,
-    bool AdmitsAnonymous
-);
+public sealed record SchemaOptions(bool Enabled, ListenAddress Listen, bool Tls, bool IsAskedFor, bool AdmitsAnonymous);
 
 internal static class SchemaKeys
 {

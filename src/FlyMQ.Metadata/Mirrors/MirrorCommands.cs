@@ -5,7 +5,7 @@ using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata.Mirrors;
 
-/// <summary>A command about one mirror. Like all commands of this folder, it needs <see cref="MetadataVersions.Mirrors"/>.</summary>
+/// <summary>A command about one mirror.</summary>
 /// <param name="MirrorId">A mirror that was created again under its name is not touched.</param>
 public abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand(Id)
 {
@@ -18,13 +18,8 @@ public abstract record MirrorCommand(Guid Id, Guid MirrorId) : MetadataCommand(I
 }
 
 /// <summary>Creates a mirror without topics. The proposer has checked the name and the settings.</summary>
-public sealed record CreateMirror(
-    Guid Id,
-    Guid MirrorId,
-    string Name,
-    string SourceClusterId,
-    MirrorSettings Settings
-) : MetadataCommand(Id)
+public sealed record CreateMirror(Guid Id, Guid MirrorId, string Name, string SourceClusterId, MirrorSettings Settings)
+    : MetadataCommand(Id)
 {
     /// <summary>Each mirror has connections of its own on every node.</summary>
     public const int MaxMirrors = 32;

@@ -19,8 +19,7 @@ public sealed record TierChange(TopicIdPartition Id, LeaderEpoch LeaderEpoch, lo
 }
 
 /// <summary>
-/// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself. It needs
-/// <see cref="MetadataVersions.Tiering"/>.
+/// Leaders commit uploads and cleaned ranges, and raise start offsets. Each change is judged for itself.
 /// </summary>
 public sealed record CommitTier(Guid Id, ImmutableArray<TierChange> Changes) : MetadataCommand(Id)
 {

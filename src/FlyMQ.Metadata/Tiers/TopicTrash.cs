@@ -50,7 +50,7 @@ public sealed class TopicTrash
         );
 }
 
-/// <summary>Gives up deleted topics, so that a sweep deletes their objects. It needs <see cref="MetadataVersions.Tiering"/>.</summary>
+/// <summary>Gives up deleted topics, so that a sweep deletes their objects.</summary>
 public sealed record EmptyTrash(Guid Id, ImmutableArray<Guid> TopicIds) : MetadataCommand(Id)
 {
     public override CommandType Type => CommandType.EmptyTrash;

@@ -52,7 +52,12 @@ public sealed class CopiedEnds
         CancellationToken cancellation
     )
     {
-        var (reports, missing) = await cluster.Nodes.CopiesAsync(mirror.Name, topics: null, readsLogs: true, cancellation);
+        var (reports, missing) = await cluster.Nodes.CopiesAsync(
+            mirror.Name,
+            topics: null,
+            readsLogs: true,
+            cancellation
+        );
         return new CopiedEnds(reports, missing, cluster.Node.Metadata.Image);
     }
 

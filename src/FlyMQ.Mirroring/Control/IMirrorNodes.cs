@@ -7,14 +7,23 @@ namespace FlyMQ.Mirroring.Control;
 public interface IMirrorNodes
 {
     /// <inheritdoc cref="MirrorReports.Of"/>
-    Task<(List<NodeCopies> Answers, List<int> Missing)> CopiesAsync(string name, IReadOnlyList<string>? topics, bool readsLogs, CancellationToken cancellation);
+    Task<(List<NodeCopies> Answers, List<int> Missing)> CopiesAsync(
+        string name,
+        IReadOnlyList<string>? topics,
+        bool readsLogs,
+        CancellationToken cancellation
+    );
 
     /// <summary>The groups that the nodes know. One may come in several parts.</summary>
     Task<(List<LocalGroup> Groups, List<int> Missing)> GroupsAsync(CancellationToken cancellation);
 
     /// <summary>Gives positions to the coordinator of their groups.</summary>
     /// <returns>Null if it is missing.</returns>
-    Task<IReadOnlyList<MirroredCommit>?> CommitAsync(int node, IReadOnlyList<MirroredGroup> groups, CancellationToken cancellation);
+    Task<IReadOnlyList<MirroredCommit>?> CommitAsync(
+        int node,
+        IReadOnlyList<MirroredGroup> groups,
+        CancellationToken cancellation
+    );
 }
 
 public sealed record NodeCopies(int Node, MirrorNodeReport? Mirror);

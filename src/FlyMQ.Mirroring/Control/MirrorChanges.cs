@@ -75,11 +75,7 @@ internal sealed class MirrorChanges(
     private Task CopyAclsAsync(CopyMirroredAcls? command) =>
         command is null
             ? Task.CompletedTask
-            : ProposeAsync(
-                command,
-                RuleEvents.Of(Image, command.Added, command.Removed, _origin),
-                "the access rules"
-            );
+            : ProposeAsync(command, RuleEvents.Of(Image, command.Added, command.Removed, _origin), "the access rules");
 
     private async Task CopyUsersAsync(List<UserImage> users)
     {
@@ -135,7 +131,10 @@ internal sealed class MirrorChanges(
         var added = 0;
         foreach (var (source, configs) in changes.New)
         {
-            if (Place(source.Name, source.Partitions, cluster.Core.Settings.Topics.ReplicationFactor, added) is { } placed)
+            if (
+                Place(source.Name, source.Partitions, cluster.Core.Settings.Topics.ReplicationFactor, added) is
+                { } placed
+            )
             {
                 topics.Add(
                     new(new NewTopic(Guid.NewGuid(), source.Name, false, placed, configs), source.Id)

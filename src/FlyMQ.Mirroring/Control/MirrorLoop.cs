@@ -62,10 +62,6 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
                 await Task.Delay(TimeSpan.FromMilliseconds(TickMs), Node.Time, stopping);
             }
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The broker stops.
-        }
         finally
         {
             cluster.Mirrors.SchemaCopies.Set(id, null);

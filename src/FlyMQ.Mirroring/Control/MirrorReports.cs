@@ -110,7 +110,9 @@ public static class MirrorReports
             return new MirrorNodeReport(led, topics is null && written.Count > 0 ? new(written, [], []) : null);
         }
 
-        long? ageMs = check.AnsweredAt is { } at ? (long)feature.Core.Node.Time.GetElapsedTime(at).TotalMilliseconds : null;
+        long? ageMs = check.AnsweredAt is { } at
+            ? (long)feature.Core.Node.Time.GetElapsedTime(at).TotalMilliseconds
+            : null;
         return new MirrorNodeReport(
             led,
             new CheckReport([.. check.Problems, .. written], check.Notes, check.Groups, ageMs)

@@ -20,9 +20,7 @@ internal sealed class WaitingAcls(MirrorCluster cluster)
             .Mirrors.Values.Where(IsTold)
             .Any(mirror => mirror.Access.Rules.Any(rule => rule.ResourceType == AclResourceType.Group));
         var (groups, _) = coversGroups
-            ? await cluster
-                .Nodes.GroupsAsync(cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
+            ? await cluster.Nodes.GroupsAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
             : ([], []);
         return Of(Image, IsTold, groups);
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Client.Brokers;
 using FlyMQ.Mirroring.Source;

@@ -1,3 +1,4 @@
+using FlyMQ.Base.Jobs;
 using FlyMQ.Base.Threads;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Metadata;
@@ -16,11 +17,13 @@ public sealed record MirrorParts(
     WorkLimits Work,
     MemoryGuard Guard,
     WorkThreads FileReaders,
-    TimeProvider Time,
+    JobBoard Jobs,
     MirrorEvents Events,
     SchemaCopies Schemas
 )
 {
+    public TimeProvider Time => Jobs.Time;
+
     /// <summary>The sources' answers that are being received or appended. A mirror gets no more than it leaves free.</summary>
     public MemoryBudget Answers { get; } = new(Math.Clamp(Work.MemoryBytes / 16, 8 << 20, 256 << 20));
 }

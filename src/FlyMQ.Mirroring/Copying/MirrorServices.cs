@@ -1,3 +1,4 @@
+using FlyMQ.Base.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Mirroring.Source;
@@ -18,17 +19,16 @@ public sealed class MirrorServices : IAsyncDisposable
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
     private readonly MirrorParts _parts;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly Signal _changed;
 
     // Replaced by the loop.
     private volatile Dictionary<Guid, SourceLink> _links = [];
 
-    /// <param name="failed">Told why the node cannot go on.</param>
-    public MirrorServices(MirrorParts parts, Action<string> failed)
+    public MirrorServices(MirrorParts parts)
     {
-        (_parts, _loops, _changed) = (parts, new BackgroundLoops(failed), new Signal(parts.Time));
-        _loops.Start("Mirroring", RunAsync);
+        (_parts, _job, _changed) = (parts, parts.Jobs.NewVital("mirrors"), new Signal(parts.Time));
+        _job.Start(RunAsync);
     }
 
     /// <summary>The partitions here have followed a new image, or a leadership has changed. Any thread.</summary>
@@ -40,7 +40,7 @@ public sealed class MirrorServices : IAsyncDisposable
     /// <summary>The bytes that this node has copied for a mirror since its start. Any thread.</summary>
     public long CopiedBytes(Guid mirrorId) => _links.GetValueOrDefault(mirrorId)?.CopiedBytes ?? 0;
 
-    public ValueTask DisposeAsync() => _loops.DisposeAsync();
+    public ValueTask DisposeAsync() => _job.DisposeAsync();
 
     private async Task RunAsync(CancellationToken ending)
     {
@@ -54,8 +54,7 @@ public sealed class MirrorServices : IAsyncDisposable
                 reported =
                     reports.Length > 0 && await TryReportAsync(reports, ending).ConfigureAwait(false) ? reports : [];
                 // Changes come in bursts, and each round looks at all mirrored partitions.
-                await Task.Delay(reports.Length > reported.Length ? RetryPause : Pause, _parts.Time, ending)
-                    .ConfigureAwait(false);
+                await _job.PauseAsync(reports.Length > reported.Length ? RetryPause : Pause).ConfigureAwait(false);
                 if (!isPromoting && reports.Length == 0)
                 {
                     await _changed.WaitAsync(Timeout.InfiniteTimeSpan, ending).ConfigureAwait(false);

@@ -51,9 +51,7 @@ public static class StatusRules
             topics,
             [.. mirror.Ended.Keys],
             ends.Check?.Groups ?? [],
-            state == "promoted"
-                ? problems.FindAll(problem => problem.Reason == MirrorReports.StillWritten)
-                : problems,
+            state == "promoted" ? problems.FindAll(problem => problem.Reason == MirrorReports.StillWritten) : problems,
             [.. findings.Notes, .. ends.Check?.Notes ?? []],
             ends.Check?.AgeMs / 1000.0,
             ends.Missing,

@@ -170,11 +170,7 @@ internal sealed class RestSchemas(SourceRegistry registry, RegistryServices serv
                     [
                         .. _read
                             .Schemas[version.Id]
-                            .References.Select(r => new SchemaReference(
-                                r.Name,
-                                r.Target.Subject,
-                                r.Target.Version
-                            )),
+                            .References.Select(r => new SchemaReference(r.Name, r.Target.Subject, r.Target.Version)),
                     ]
                 )
             );

@@ -41,10 +41,7 @@ public sealed class SchemaChanges(
     /// <returns>False if another change has come first.</returns>
     public async Task<bool> TryMakeAsync(List<SchemaStep> steps, long seen)
     {
-        var (changes, revisions) = (
-            new AuditedChanges(Metadata, cluster.Node.Audit),
-            new Dictionary<string, long>()
-        );
+        var (changes, revisions) = (new AuditedChanges(Metadata, cluster.Node.Audit), new Dictionary<string, long>());
         foreach (var some in Chunks(steps))
         {
             var command = new CopyMirroredSchemas(

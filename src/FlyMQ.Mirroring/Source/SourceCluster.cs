@@ -35,7 +35,10 @@ public sealed class SourceCluster : IDisposable
     /// <exception cref="FormatException">The settings cannot be used.</exception>
     public SourceCluster(MirrorSource source, string mirror, string? clusterId, MirrorCluster cluster)
     {
-        (MaxTopics, MaxOffsetBytes) = (cluster.Node.Metadata.Limits.Partitions, cluster.Core.Settings.Groups.OffsetMemoryBytes / 2);
+        (MaxTopics, MaxOffsetBytes) = (
+            cluster.Node.Metadata.Limits.Partitions,
+            cluster.Core.Settings.Groups.OffsetMemoryBytes / 2
+        );
         _settings = SourceSettings.ConnectionOf(source, mirror) with { MaxAnswerBytes = MaxAnswerBytes };
         _given = BrokerAddress.ParseList(source.Bootstrap);
         _bootstrap = new ClusterClient(_given, _settings);

@@ -31,21 +31,14 @@ internal sealed class SourceWatch(MirrorCluster cluster, string name, Guid id, C
 
     public async Task RunAsync()
     {
-        try
+        while (Node.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
         {
-            while (Node.Metadata.Image.Mirrors.GetValueOrDefault(name) is { } mirror && mirror.Id == id)
-            {
-                await TickAsync(mirror);
-                var pauseMs = (long)_partitions.Count * MsOfPartition;
-                var pause = TimeSpan.FromMilliseconds(
-                    Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
-                );
-                await Task.Delay(pause, Node.Time, stopping);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The broker stops.
+            await TickAsync(mirror);
+            var pauseMs = (long)_partitions.Count * MsOfPartition;
+            var pause = TimeSpan.FromMilliseconds(
+                Math.Clamp(pauseMs, _source is null ? FailureMs : ShortestPauseMs, LongestPauseMs)
+            );
+            await Task.Delay(pause, Node.Time, stopping);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker.ClientMetrics;
 using Microsoft.Extensions.Logging;
 
@@ -18,8 +19,7 @@ public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisp
     private readonly OtlpSender _endpoint;
     private readonly EndpointState _state;
     private readonly Channel<ReadOnlyMemory<byte>> _queue = Channel.CreateBounded<ReadOnlyMemory<byte>>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
-    private readonly CancellationTokenSource _ending = new();
-    private readonly Task _running;
+    private readonly Job _job;
     private long _queuedBytes;
     private long _forwarded;
     private long _droppedFull;
@@ -28,13 +28,14 @@ public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisp
     private long _droppedTooLarge;
 
     /// <exception cref="InvalidDataException">A file that the connection names cannot be used.</exception>
-    public ClientMetricsForwarder(OtlpConnection connection, TimeProvider time, ILoggerFactory loggers)
+    public ClientMetricsForwarder(OtlpConnection connection, JobBoard jobs, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("FlyMQ.ClientMetrics");
         var events = new ForwarderEvents(logger);
-        _endpoint = new OtlpSender(connection, OtlpSignal.Metrics, time, logger);
+        _endpoint = new OtlpSender(connection, OtlpSignal.Metrics, jobs.Time, logger);
         _state = new EndpointState(reason => events.NotTaken(connection.Target, reason), _ => events.TakenAgain(connection.Target));
-        _running = Task.Run(RunAsync);
+        _job = jobs.New("forwarding of clients' metrics");
+        _job.Start(RunAsync);
     }
 
     public long Forwarded => Interlocked.Read(ref _forwarded);
@@ -66,15 +67,14 @@ public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisp
     {
         _queue.Writer.TryComplete();
         _endpoint.StopRetrying();
-        _ending.CancelAfter(StopLimit);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _job.EndedAsync().WaitAsync(StopLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _job.DisposeAsync().ConfigureAwait(false);
         _endpoint.Dispose();
-        _ending.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopping)
     {
-        await foreach (var data in _queue.Reader.ReadAllAsync(_ending.Token).ConfigureAwait(false))
+        await foreach (var data in _queue.Reader.ReadAllAsync(stopping).ConfigureAwait(false))
         {
             Interlocked.Add(ref _queuedBytes, -data.Length);
             var rejected = await SendAsync(data).ConfigureAwait(false);
@@ -87,7 +87,7 @@ public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisp
     {
         try
         {
-            var delivery = await _endpoint.SendAsync(data, _ending.Token).ConfigureAwait(false);
+            var delivery = await _endpoint.SendAsync(data, _job.Stopping).ConfigureAwait(false);
             if (delivery.Problem is null)
             {
                 _state.Took();
@@ -96,7 +96,7 @@ public sealed class ClientMetricsForwarder : IClientMetricsForwarder, IAsyncDisp
 
             _state.Refused(delivery.Problem);
         }
-        catch (OperationCanceledException) when (_ending.IsCancellationRequested)
+        catch (OperationCanceledException) when (_job.Stopping.IsCancellationRequested)
         {
             // At the end what is left is given up, which says nothing of the endpoint.
         }

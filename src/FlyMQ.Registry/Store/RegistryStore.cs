@@ -83,7 +83,6 @@ public sealed class RegistryStore(RegistryParts parts)
                 return change.Answer(CommandResult.Ok);
             }
 
-            RequireUpgraded();
             if (FollowedSubjects.RefusalOf(parts.Metadata.Image, command) is { } refusal)
             {
                 throw new RegistryError(RegistryError.NotPermitted, refusal);
@@ -112,28 +111,9 @@ public sealed class RegistryStore(RegistryParts parts)
             },
             result.Message ?? result.Error.ToString()
         );
-
-    // A node of an earlier release would stop at the first of these commands.
-    private void RequireUpgraded()
-    {
-        if (
-            MetadataVersions.Lacking(
-                parts.Metadata.Image,
-                MetadataVersions.ComparedLogs,
-                "A change of the schema registry"
-            ) is
-            { } lacking
-        )
-        {
-            throw new RegistryError(RegistryError.NotPermitted, lacking);
-        }
-    }
 }
 
 /// <summary>A change that is judged.</summary>
 /// <param name="Write">Null if everything is as the request asks for.</param>
 /// <param name="Answer">Makes the answer once the command has succeeded.</param>
-public sealed record RegistryChange<T>(
-    (SchemaCommand Command, AuditEvent Event)? Write,
-    Func<CommandResult, T> Answer
-);
+public sealed record RegistryChange<T>((SchemaCommand Command, AuditEvent Event)? Write, Func<CommandResult, T> Answer);

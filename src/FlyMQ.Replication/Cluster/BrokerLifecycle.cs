@@ -1,4 +1,5 @@
 using FlyMQ.Base.Clocks;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
@@ -43,7 +44,7 @@ public sealed class BrokerLifecycle : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ClusterEvents _events;
     private readonly Action<string> _failed;
-    private readonly BackgroundLoops _loops;
+    private readonly Job _job;
     private readonly Controller _controller;
     private readonly Heartbeats _heartbeats;
     private readonly MembershipAudit _membership;
@@ -60,14 +61,15 @@ public sealed class BrokerLifecycle : IAsyncDisposable
         Replicas replicas,
         ReplicationOptions options,
         MembershipAudit membership,
-        TimeProvider time,
+        JobBoard jobs,
         ClusterEvents events,
         Action<string> failed
     )
     {
+        var time = jobs.Time;
         (_nodeId, _nodes, _metadata, _condition, _local) = (configs.NodeId, nodes, metadata, condition, local);
         (_replicas, _options, _time, _events, _failed) = (replicas, options, time, events, failed);
-        _loops = new BackgroundLoops(failed);
+        _job = jobs.NewVital("cluster");
         int[] voters = [.. metadata.Voters.Select(voter => voter.NodeId)];
         var state = new ControllerState(options.Controller, configs, Guid.NewGuid) { Voters = [.. voters] };
         _membership = membership;
@@ -94,15 +96,11 @@ public sealed class BrokerLifecycle : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The cluster does not take this broker.</exception>
     public async Task RegisterAsync(RegisterBroker command, CancellationToken cancellation)
     {
-        if (MetadataVersions.Of(_metadata.Image) >= MetadataVersions.ChangingNodes)
-        {
-            command = command with { Address = _nodes.AddressOf(_nodeId) };
-        }
-
+        command = command with { Address = _nodes.AddressOf(_nodeId) };
         _membership.Expect(command);
         if (_isVoter)
         {
-            _loops.Start("The controller", _controller.RunAsync);
+            _job.Start("controller", _controller.RunAsync);
         }
 
         while (await _metadata.ProposeAsync(command, cancellation).ConfigureAwait(false) is var result)
@@ -125,14 +123,14 @@ public sealed class BrokerLifecycle : IAsyncDisposable
         }
 
         _subscription = _metadata.Subscribe(OnChange);
-        _heartbeats.Start(_loops);
-        _loops.Start("The watch over this node", WatchAsync);
+        _heartbeats.Start(_job);
+        _job.Start("watch over this node", WatchAsync);
     }
 
     /// <summary>Called once the partitions are open. Returns when the controller has unfenced this broker.</summary>
     public async Task JoinAsync(CancellationToken cancellation)
     {
-        await _replicas.StartAsync(_loops, _epoch, _options.ScrubBytesPerSecond, cancellation).ConfigureAwait(false);
+        await _replicas.StartAsync(_job, _epoch, _options.ScrubBytesPerSecond, cancellation).ConfigureAwait(false);
         _isReady = true;
         _heartbeats.SendNow();
         await UntilAsync(() => IsActive(_nodeId), cancellation).ConfigureAwait(false);
@@ -198,7 +196,7 @@ public sealed class BrokerLifecycle : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Interlocked.Exchange(ref _subscription, null)?.Dispose();
-        return _loops.DisposeAsync();
+        return _job.DisposeAsync();
     }
 
     private bool IsActive(int node) => _metadata.Image.BrokerOrNull(node) is { IsActive: true };

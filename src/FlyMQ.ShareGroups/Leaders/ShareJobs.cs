@@ -1,4 +1,5 @@
 using System.Net;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker.Groups;
 using FlyMQ.Broker.Limits;
 using FlyMQ.Broker.Transactions;
@@ -16,13 +17,12 @@ namespace FlyMQ.ShareGroups.Leaders;
 /// </summary>
 public sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators, DeadLetterWriter writer)
 {
-    private const int FirstPauseMs = 10,
-        LongestPauseMs = 500;
-
     private const int LettersTogether = 500;
 
     /// <summary>The failures in a row after which the log tells of dead letters. A change of leader causes fewer.</summary>
     private const int ToldAfterFailures = 12;
+
+    private static readonly Backoff Retries = new(FirstMs: 10, LongestMs: 500);
 
     public void Load(LedShare share) => Run(share, LoadAsync);
 
@@ -54,11 +54,7 @@ public sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators, 
         });
 
     private Task PauseAsync(LedShare share, int failures) =>
-        Task.Delay(
-            TimeSpan.FromMilliseconds(Math.Min(LongestPauseMs, FirstPauseMs << Math.Min(failures, 10))),
-            parts.Time,
-            share.Ending
-        );
+        Task.Delay(Retries.Pause(failures), parts.Time, share.Ending);
 
     private async Task LoadAsync(LedShare share)
     {
@@ -158,7 +154,13 @@ public sealed class ShareJobs(ShareParts parts, ShareCoordinators coordinators, 
         var letters = new DeadLetters(group, share.Partition, topicId, share.Epoch);
         for (var failures = 0; share.BeginLetters(LettersTogether) is var (dying, rules); )
         {
-            var refusal = DeadLetterRights.Problem(group, share.Partition.Topic, rules.DeadLetterTopic, parts.Metadata.Image, parts.Access);
+            var refusal = DeadLetterRights.Problem(
+                group,
+                share.Partition.Topic,
+                rules.DeadLetterTopic,
+                parts.Metadata.Image,
+                parts.Access
+            );
             var (written, problem) = refusal is null
                 ? await writer.WriteAsync(letters, dying, rules, partition, share.Ending).ConfigureAwait(false)
                 : (0, refusal);

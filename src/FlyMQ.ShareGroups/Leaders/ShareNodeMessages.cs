@@ -2,18 +2,11 @@ using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.Records;
 using FlyMQ.ShareGroups.Windows;
 
 namespace FlyMQ.ShareGroups.Leaders;
-
-/// <summary>A request or an answer of a <see cref="LeaderCalls{TRequest,TAnswer}"/>.</summary>
-internal interface INodeMessage<out TSelf>
-{
-    static abstract TSelf Read(ref MetadataReader reader);
-
-    void Write(MetadataWriter writer);
-}
 
 /// <summary>A share group in one partition.</summary>
 public readonly record struct ShareKey(string Group, TopicIdPartition Partition)

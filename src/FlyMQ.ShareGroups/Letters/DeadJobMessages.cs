@@ -1,5 +1,6 @@
 using FlyMQ.Metadata.Encoding;
 using FlyMQ.Protocol;
+using FlyMQ.Quorum.Nodes;
 using FlyMQ.ShareGroups.Leaders;
 using FlyMQ.ShareGroups.Windows;
 

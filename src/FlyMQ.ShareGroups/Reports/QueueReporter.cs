@@ -10,18 +10,17 @@ public sealed class QueueReporter(AdminBackend backend, ShareServices sharing)
         backend.ReadAsync(
             group,
             (shard, _) =>
-                shard.Shares.Find(group) is { } found ? QueueReadings.PlacesOf(found, sharing.Parts.Metadata.Image) : null,
+                shard.Shares.Find(group) is { } found
+                    ? QueueReadings.PlacesOf(found, sharing.Parts.Metadata.Image)
+                    : null,
             cancellation
         );
 
     /// <summary>A share group's stored records. Null as for <see cref="PlacesAsync"/>.</summary>
-    public async Task<QueueReport?> StoredAsync(
-        string group,
-        QueueQuestion question,
-        CancellationToken cancellation
-    )
+    public async Task<QueueReport?> StoredAsync(string group, QueueQuestion question, CancellationToken cancellation)
     {
-        var stored = await backend.ReadAsync(
+        var stored = await backend
+            .ReadAsync(
                 group,
                 (shard, _) =>
                     shard.Shares.Find(group) is { } found

@@ -21,12 +21,7 @@ public sealed record RestoreWish(long? AtMs = null, bool TakesAllRecords = false
 /// <param name="chosen">The catalog that is restored.</param>
 /// <param name="latest">The last one, or the same. It may have records that were written before the chosen one.</param>
 /// <param name="topics">Of the chosen catalog.</param>
-public sealed class RestorePlan(
-    CatalogHistory history,
-    LoadedCatalog chosen,
-    LoadedCatalog latest,
-    TopicImage[] topics
-)
+public sealed class RestorePlan(CatalogHistory history, LoadedCatalog chosen, LoadedCatalog latest, TopicImage[] topics)
 {
     private const int ReadsAtOnce = 32;
 

@@ -4,6 +4,7 @@ using FlyMQ.Protocol.Messages.Quotas;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Audit;
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Auditing;
 

@@ -2,6 +2,7 @@ using System.Net;
 using FlyMQ.Broker.Tests.Dispatch;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Authorization;
 

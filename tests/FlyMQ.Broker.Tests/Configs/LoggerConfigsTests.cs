@@ -2,6 +2,7 @@ using FlyMQ.Broker.Logging;
 using FlyMQ.Broker.Tests.Running;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Configs;
+using FlyMQ.TestKit.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace FlyMQ.Broker.Tests.Configs;

@@ -89,7 +89,12 @@ internal sealed class MirroringBroker : TestBroker
         tiers with
         {
             NewStore = static () => new FlyMQ.TestKit.Stores.MemoryStore(),
-            Options = new TieringOptions { MaxLagMs = 0, CatalogIntervalMs = 10, RoundMs = 10 },
+            Options = new TieringOptions
+            {
+                MaxLagMs = 0,
+                CatalogIntervalMs = 10,
+                RoundMs = 10,
+            },
         };
 
     private protected override BrokerSettings Change(BrokerSettings settings) =>

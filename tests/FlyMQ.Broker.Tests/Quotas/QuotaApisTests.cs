@@ -4,6 +4,7 @@ using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Quotas;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Quotas;
+using FlyMQ.TestKit.Wire;
 using Entity = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasRequest.EntityData;
 using Entry = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasRequest.EntryData;
 using Op = FlyMQ.Protocol.Messages.Quotas.AlterClientQuotasRequest.OpData;

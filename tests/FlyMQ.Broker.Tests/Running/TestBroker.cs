@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Base.Files;
+using FlyMQ.Base.Jobs;
 using FlyMQ.Broker.ClientMetrics;
 using FlyMQ.Broker.Fetching;
 using FlyMQ.Broker.Groups;
@@ -78,6 +79,7 @@ public class TestBroker : IAsyncLifetime
             Logs = _logs,
             Configs = new ConfigResolver(NodeId, StaticConfigs),
             Time = TimeProvider.System,
+            Jobs = JobsOn(TimeProvider.System),
             Loggers = _faults,
             Failed = _faults.Add,
         });
@@ -96,11 +98,13 @@ public class TestBroker : IAsyncLifetime
             LogLevels = LogLevels,
         });
         var tiers = Change(new TierSettings(NodeId, null, new(StoreKind.S3, "", ""), new(), settings.Producers, node.Time, node.Loggers.CreateLogger("FlyMQ.Tiering")) { Configs = node.Configs });
-        var core = new BrokerCore(node, settings, new NodeStart());
+        var core = new BrokerCore(node with { Jobs = JobsOn(node.Time) }, settings, new NodeStart());
         var sharing = new ShareGroupsFeature(core);
         (Sharing, Tiering, Mirrors) = (sharing.Services, new TieringFeature(core, tiers), new MirrorsFeature(core, new SourceSeal(null)));
         _broker = new KafkaBroker(core, [sharing, Tiering, Mirrors]);
         await _broker.StartAsync(CancellationToken.None);
+
+        JobBoard JobsOn(TimeProvider time) => new(time, (job, error) => _faults.Add($"{job}: {error}"), _faults.Add);
     }
 
     /// <inheritdoc cref="FaultLog.Take"/>

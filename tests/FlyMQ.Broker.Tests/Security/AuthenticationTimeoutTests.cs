@@ -1,4 +1,5 @@
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

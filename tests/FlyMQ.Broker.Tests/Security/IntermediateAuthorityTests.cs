@@ -7,6 +7,7 @@ using FlyMQ.Broker.Network.Tls;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security;
 using FlyMQ.TestKit.Certificates;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

@@ -3,6 +3,7 @@ using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

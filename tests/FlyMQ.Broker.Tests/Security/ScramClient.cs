@@ -4,6 +4,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Security;
 using FlyMQ.Security.Users;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

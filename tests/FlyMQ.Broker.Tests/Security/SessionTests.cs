@@ -1,6 +1,7 @@
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.Cluster;
 using FlyMQ.Security.Sasl;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Security;
 

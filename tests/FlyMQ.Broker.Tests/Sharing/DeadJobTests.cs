@@ -158,11 +158,7 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
         await own.InitializeAsync();
         await using var greedy = await ShareScene.OpenAsync(own, "share.order=key");
         await using var modest = await ShareScene.OpenAsync(own, "share.order=key");
-        var (stopped, worker, memory) = (
-            await greedy.JoinAsync(),
-            await modest.JoinAsync(),
-            own.Sharing.Parts.Memory
-        );
+        var (stopped, worker, memory) = (await greedy.JoinAsync(), await modest.JoinAsync(), own.Sharing.Parts.Memory);
         memory.Change(memory.Limit, greedy.Group);
         string[] jobs = [.. Enumerable.Range(0, 1000).Select(n => $"{n}=later{Tomorrow}"), "due=now"];
 
@@ -214,6 +210,6 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
     private sealed class UnfinalisedBroker : ShareBroker
     {
         protected override ImmutableSortedDictionary<string, short> Features =>
-            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ShareGroups);
+            base.Features.SetItem(MetadataVersions.Feature, MetadataVersions.ComparedLogs);
     }
 }

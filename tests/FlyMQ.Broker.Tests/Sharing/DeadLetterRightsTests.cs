@@ -126,7 +126,7 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
     [Fact]
     public async Task A_topic_that_nobody_is_known_to_have_named_gets_letters_only_until_the_upgrade_is_final()
     {
-        await using var upgraded = new GuardedBroker { Level = MetadataVersions.ShareGroups };
+        await using var upgraded = new GuardedBroker { Level = MetadataVersions.ComparedLogs };
         await upgraded.InitializeAsync();
         await using var client = await upgraded.ConnectAsync();
         string? Problem(string group) =>
@@ -156,7 +156,8 @@ public sealed class DeadLetterRightsTests(GuardedBroker broker) : IClassFixture<
         await using var scene = await ShareScene.OpenAsync(own);
         await own.AddAsync(Rule(AclOperation.AlterConfigs, scene.Group) with { ResourceType = AclResourceType.Group });
         await using var user = await Client.ConnectAsync(own.Address, GuardedBroker.Stranger);
-        string? Problem() => DeadLetterRights.Problem(scene.Group, scene.Topic, "dlq.all", own.Metadata.Image, own.Sharing.Parts.Access);
+        string? Problem() =>
+            DeadLetterRights.Problem(scene.Group, scene.Topic, "dlq.all", own.Metadata.Image, own.Sharing.Parts.Access);
         Assert.Null(Problem());
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, await AlterAsync(user, scene, (Ttl, Set, "1")));

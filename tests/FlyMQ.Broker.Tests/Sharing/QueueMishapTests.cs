@@ -114,10 +114,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         await worker.AcknowledgeAsync(Accept, 1);
 
         // Counts wait in the window until the leader has heard of the group from its coordinator.
-        await Until.TrueAsync(
-            () => Task.FromResult(own.Sharing.LabelOf(scene.Group) is not null),
-            "the group's label"
-        );
+        await Until.TrueAsync(() => Task.FromResult(own.Sharing.LabelOf(scene.Group) is not null), "the group's label");
         var counters = own.Sharing.Outcomes.Collect(own.Sharing.Shares.All);
         Assert.Equal(1, Assert.Single(counters).Value[ShareEvent.Deleted]);
     }
@@ -208,10 +205,7 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         shard.Resign(shard.View.LeaderEpoch);
         var waiting = other.FetchAsync();
         var counters = own.Sharing.Shares.All.Single().Counters;
-        await Until.TrueAsync(
-            () => Task.FromResult(counters[ShareEvent.DeliveryLimit] == 1),
-            "the end of the lock"
-        );
+        await Until.TrueAsync(() => Task.FromResult(counters[ShareEvent.DeliveryLimit] == 1), "the end of the lock");
         await scene.ProduceAsync("b");
 
         Assert.Equal("b", await waiting);
@@ -303,13 +297,15 @@ public sealed class QueueMishapTests(ShareBroker broker) : IClassFixture<ShareBr
         own.Sharing.Parts.Memory.Change(own.Sharing.Parts.Memory.Limit * 3 / 2, payer: "");
 
     private static int WaitingRecords(ShareBroker own) =>
-        own.Sharing.Shares.All.Single().Totals is var totals
-            ? totals.Available + totals.Delayed + totals.Acquired
-            : 0;
+        own.Sharing.Shares.All.Single().Totals is var totals ? totals.Available + totals.Delayed + totals.Acquired : 0;
 
     private sealed class FewSessionsBroker : TestBroker
     {
-        private protected override NodeContext Change(NodeContext node) => node with { Work = node.Work with { MemoryBytes = 256 << 20 } };
+        private protected override NodeContext Change(NodeContext node) =>
+            node with
+            {
+                Work = node.Work with { MemoryBytes = 256 << 20 },
+            };
 
         private protected override BrokerSettings Change(BrokerSettings settings) =>
             settings with

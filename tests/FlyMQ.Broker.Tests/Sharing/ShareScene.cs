@@ -35,7 +35,10 @@ public class ShareBroker : TestBroker
             HeartbeatIntervalMs = share.HeartbeatIntervalMs with { Min = 1 },
             SessionTimeoutMs = share.SessionTimeoutMs with { Min = 1 },
         };
-        return settings with { Groups = settings.Groups with { Groups = settings.Groups.Groups with { Share = share } } };
+        return settings with
+        {
+            Groups = settings.Groups with { Groups = settings.Groups.Groups with { Share = share } },
+        };
     }
 }
 

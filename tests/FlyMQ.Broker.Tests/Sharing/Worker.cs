@@ -1,6 +1,7 @@
 using FlyMQ.Protocol;
 using FlyMQ.Protocol.Messages.ShareGroups;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Tests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Protocol;
 using FlyMQ.ShareGroups.Windows;
+using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Broker.Tests.Sharing;
 

@@ -1,3 +1,4 @@
+using FlyMQ.Base.Jobs;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Protocol;
@@ -57,5 +58,5 @@ public sealed class RegistrationTests
 
     private static RegisterBroker At(int port) => new(Guid.NewGuid(), Node, Guid.NewGuid(), [new BrokerEndpoint("clients", "localhost", port, 0)], Rack: null, StartFenced: false);
 
-    private Registration NewRegistration() => new(_metadata, _time, new TopicEvents(NullLogger.Instance));
+    private Registration NewRegistration() => new(_metadata, new JobBoard(_time, (job, error) => Assert.Fail($"{job}: {error}"), Assert.Fail), new TopicEvents(NullLogger.Instance));
 }

@@ -28,7 +28,11 @@ internal sealed class WireProducer(FlyMQ.TestKit.Wire.Client client, string id, 
         return builder.Append(Batches.NowMs(), "key"u8.ToArray(), Encoding.UTF8.GetBytes(value)).Build();
     }
 
-    public static async Task<List<string>> ReadCommittedAsync(FlyMQ.TestKit.Wire.Client client, string topic, int maxWaitMs = 0)
+    public static async Task<List<string>> ReadCommittedAsync(
+        FlyMQ.TestKit.Wire.Client client,
+        string topic,
+        int maxWaitMs = 0
+    )
     {
         var request = Words.Fetch(topic, 0);
         (request.IsolationLevel, request.MaxWaitMs, request.MinBytes) = (1, maxWaitMs, maxWaitMs > 0 ? 100 : 0);

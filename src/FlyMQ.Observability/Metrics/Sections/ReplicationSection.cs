@@ -9,8 +9,7 @@ namespace FlyMQ.Observability.Metrics.Sections;
 /// <summary>
 /// The other nodes of a cluster, and how far they are behind this one. A single node has no such section.
 /// </summary>
-public sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, PartitionSet partitions)
-    : IMetricsSection
+public sealed class ReplicationSection(int nodeId, IMetadataQuorum metadata, PartitionSet partitions) : IMetricsSection
 {
     private static readonly MetricFamily ActiveNodes = new(
         "flymq_cluster_nodes_active",

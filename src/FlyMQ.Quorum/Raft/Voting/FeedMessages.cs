@@ -9,7 +9,7 @@ namespace FlyMQ.Quorum.Raft.Voting;
 /// <summary>The committed entries after the index that an observer has asked for.</summary>
 /// <param name="NeedsImage">The voter's snapshot has replaced them.</param>
 internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IReadOnlyList<LogEntry> Entries)
-    : IQuorumMessage<FeedAnswer>
+    : INodeMessage<FeedAnswer>
 {
     public static FeedAnswer Read(ref MetadataReader reader) =>
         new(
@@ -33,11 +33,11 @@ internal sealed record FeedAnswer(int? Leader, long Term, bool NeedsImage, IRead
 }
 
 /// <summary>A voter's whole image, or one of its <see cref="ImagePieces"/>.</summary>
-internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : IQuorumMessage<ImageAnswer>
+internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes) : INodeMessage<ImageAnswer>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>The size of the image of which this is a piece. Release 6035b765 sends 0, with the whole image.</summary>
+    /// <summary>The size of the image of which this is a piece.</summary>
     public int TotalBytes { get; init; }
 
     /// <returns>The whole image.</returns>
@@ -93,7 +93,7 @@ internal sealed record ImageAnswer(LogPosition Last, ReadOnlyMemory<byte> Bytes)
     }
 }
 
-internal sealed record StatusAnswer(QuorumStatus Status) : IQuorumMessage<StatusAnswer>
+internal sealed record StatusAnswer(QuorumStatus Status) : INodeMessage<StatusAnswer>
 {
     public static StatusAnswer Read(ref MetadataReader reader) =>
         new(

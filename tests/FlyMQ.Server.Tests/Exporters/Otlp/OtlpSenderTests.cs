@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using FlyMQ.Base.ProtobufWire;
 using FlyMQ.Observability.Otlp;
 using FlyMQ.Observability.Otlp.Metrics;
 using FlyMQ.TestKit.Telemetry;
@@ -347,7 +348,7 @@ public sealed class OtlpSenderTests
     /// <summary>A request with one gauge, whose points have the values 0, 1 and so on.</summary>
     private static ReadOnlyMemory<byte> Points(int count, int labelLength = 1)
     {
-        var request = new ProtobufMessage();
+        var request = new ProtobufWriter();
         void Nested(int field, Action write)
         {
             var begin = request.Open(field);
