@@ -177,7 +177,8 @@ public sealed class Arrivals(PartitionSet partitions, Func<ClusterImage> image, 
             // The first records after a start or a pause are saved at once. So records beyond the file came within a minute of it.
             if (_hasChanged && saving.IsCompleted && (savedAt is null || jobs.Time.GetElapsedTime(savedAt.Value) >= SaveInterval))
             {
-                // The looks go on while the disk is slow.
+                // The last save has ended, and an error of it fails the job. The looks go on while the disk is slow.
+                await saving.ConfigureAwait(false);
                 var content = Encode();
                 (saving, savedAt) = (Task.Run(() => Save(content), CancellationToken.None), jobs.Time.GetTimestamp());
             }
