@@ -8,7 +8,7 @@ public sealed class PublicApiTests
     {
         var listed = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt"));
         var today = PublicApi
-            .Of(AppContext.BaseDirectory)
+            .Of("FlyMQ.Aspire.Hosting")
             .SelectMany(t => t.Value.Select(m => $"  {m}").Prepend(t.Key))
             .ToList();
 

@@ -10,8 +10,7 @@ public sealed class PackageTests
     {
         var path = Path.Combine(Repository.Root, "tests/FlyMQ.Queues.Tests/public-api.txt");
         var today = PublicApi
-            .Of(AppContext.BaseDirectory)
-            .Where(type => type.Key.StartsWith("FlyMQ.Queues.", StringComparison.Ordinal))
+            .Of("FlyMQ.Queues")
             .SelectMany(type => type.Value.Select(member => $"{type.Key}: {member}").Prepend(type.Key))
             .ToList();
         var promised = File.ReadAllLines(path);
@@ -24,7 +23,7 @@ public sealed class PackageTests
     [Fact]
     public void The_package_declares_the_dependencies_of_the_assemblies_that_it_carries()
     {
-        string[] carried = ["FlyMQ.Client", "FlyMQ.Base", "FlyMQ.Protocol", "FlyMQ.Records"];
+        string[] carried = ["FlyMQ.Base", "FlyMQ.Client", "FlyMQ.Protocol", "FlyMQ.Records"];
 
         Assert.Empty(carried.SelectMany(PackagesOf).Except(PackagesOf("FlyMQ.Queues")));
         Assert.Contains("Snappier", carried.SelectMany(PackagesOf));

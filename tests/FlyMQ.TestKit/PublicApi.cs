@@ -1,10 +1,9 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Runtime.Loader;
 
 namespace FlyMQ.TestKit;
 
-/// <summary>Lists the public types and members of the FlyMQ assemblies in a folder.</summary>
+/// <summary>Lists the public types and members of an assembly.</summary>
 internal static class PublicApi
 {
     private const BindingFlags Declared =
@@ -15,27 +14,17 @@ internal static class PublicApi
         | BindingFlags.DeclaredOnly;
 
     /// <summary>The members of each type, by the type's full name.</summary>
-    public static SortedDictionary<string, SortedSet<string>> Of(string folder)
+    public static SortedDictionary<string, SortedSet<string>> Of(string assembly)
     {
-        var context = new FolderContext(folder);
         var types = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
-        foreach (var path in Directory.EnumerateFiles(folder, "*.dll").Where(IsOfProduct))
+        // The compiler's names for extension blocks have a '<', and no program can write them.
+        foreach (var type in Assembly.Load(assembly).GetExportedTypes().Where(t => !t.FullName!.Contains('<')))
         {
-            var assembly = context.LoadFromAssemblyPath(path);
-            // The compiler's names for extension blocks have a '<', and no program can write them.
-            foreach (var type in assembly.GetExportedTypes().Where(t => !t.FullName!.Contains('<')))
-            {
-                types[type.FullName!] = new(MembersOf(type), StringComparer.Ordinal);
-            }
+            types[type.FullName!] = new(MembersOf(type), StringComparer.Ordinal);
         }
 
         return types;
     }
-
-    private static bool IsOfProduct(string path) =>
-        Path.GetFileName(path) is var name
-        && name.StartsWith("flymq", StringComparison.OrdinalIgnoreCase)
-        && !name.EndsWith(".Tests.dll", StringComparison.Ordinal);
 
     private static IEnumerable<string> MembersOf(Type type) =>
         type.GetMembers(Declared)
@@ -64,12 +53,4 @@ internal static class PublicApi
     private static bool IsWritten(MethodBase method) =>
         !method.IsDefined(typeof(CompilerGeneratedAttribute))
         && !(method.IsSpecialName && method.Name.Split('_')[0] is "get" or "set");
-
-    private sealed class FolderContext(string folder) : AssemblyLoadContext
-    {
-        protected override Assembly? Load(AssemblyName name) =>
-            Path.Combine(folder, $"{name.Name}.dll") is var path && File.Exists(path)
-                ? LoadFromAssemblyPath(path)
-                : null;
-    }
 }

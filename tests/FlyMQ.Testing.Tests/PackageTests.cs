@@ -13,8 +13,7 @@ public sealed class PackageTests
     {
         var path = Path.Combine(Repository.Root, "tests/FlyMQ.Testing.Tests/public-api.txt");
         var today = PublicApi
-            .Of(AppContext.BaseDirectory)
-            .Where(type => type.Key.StartsWith("FlyMQ.Testing.", StringComparison.Ordinal))
+            .Of("FlyMQ.Testing")
             .SelectMany(type => type.Value.Select(member => $"{type.Key}: {member}").Prepend(type.Key))
             .ToList();
         var promised = File.ReadAllLines(path);
