@@ -1,7 +1,7 @@
-using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Security.Audit;
 
 namespace FlyMQ.Broker.Auditing;

@@ -2,6 +2,7 @@ using FlyMQ.Broker.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Mirroring.Control;
 using FlyMQ.Mirroring.Source;
 

@@ -9,6 +9,7 @@ using FlyMQ.Metadata;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Configs;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 using FlyMQ.Replication.Local;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,6 @@
-using FlyMQ.Metadata;
 using FlyMQ.Metadata.Commands;
 
-namespace FlyMQ.Broker.Groups;
+namespace FlyMQ.Metadata.Mirrors;
 
 /// <summary>Remembers what a mirror has copied of a group's keys, so that it can tell which were changed here. Pure.</summary>
 public static class MirroredGroupKeys
