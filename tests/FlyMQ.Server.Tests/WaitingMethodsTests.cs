@@ -1,11 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using FlyMQ.Admin.Api;
-using FlyMQ.Broker.Limits;
-using FlyMQ.Hosting.Options;
 using FlyMQ.Metadata;
-using FlyMQ.Observability.Health;
-using FlyMQ.Server.Running;
 
 namespace FlyMQ.Server.Tests;
 
@@ -26,7 +21,7 @@ public sealed class WaitingMethodsTests
     [Fact]
     public void No_request_keeps_an_image_of_the_metadata_while_it_waits()
     {
-        string[] keeping = [.. new[] { typeof(WorkLimits), typeof(HealthMonitor), typeof(AdminApi), typeof(StateLimits), typeof(BrokerProcess) }.SelectMany(t => KeepersIn(t.Assembly)).Except(Alone).Except(OfOperators)];
+        string[] keeping = [.. BrokerAssemblies.All.SelectMany(KeepersIn).Except(Alone).Except(OfOperators)];
 
         Assert.True(keeping.Length == 0, $"These methods keep an image across an await:\n{string.Join('\n', keeping)}");
     }

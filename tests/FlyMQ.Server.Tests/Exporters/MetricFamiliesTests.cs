@@ -24,9 +24,8 @@ public sealed class MetricFamiliesTests
     {
         var documented = FixedMetrics.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         // Wherever a section declares them.
-        var declared = typeof(MetricFamily)
-            .Assembly.GetTypes()
-            .Concat(typeof(AdminSection).Assembly.GetTypes())
+        var declared = BrokerAssemblies
+            .All.SelectMany(assembly => assembly.GetTypes())
             .SelectMany(t =>
                 t.GetFields(
                     BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly
