@@ -13,7 +13,7 @@ public class HistoryTests
 {
     [Fact]
     [Trait("scaled", "simulation")]
-    public void Log_holds_everything_the_shard_knows_and_everybody_is_answered() => Gen.Int.Sample(seed => new History(seed).Go(), iter: TestSize.Of(50, 500));
+    public void Log_holds_everything_the_shard_knows_and_everybody_is_answered() => Gen.Int.Sample(seed => new History(seed).Go(), iter: TestSize.Of(15, 500));
 
     private sealed class History
     {

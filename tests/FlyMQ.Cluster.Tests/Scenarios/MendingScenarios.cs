@@ -255,6 +255,7 @@ public sealed class MendingScenarios : Scenario
     [InlineData(".manifest", ".data .index", false)]
     [InlineData(".manifest", ".data .index", true)]
     [InlineData(".page", ".data .index", false)]
+    [Trait("long", "tiering")]
     public void No_object_from_before_a_compaction_brings_a_deleted_key_back(
         string list,
         string suffixes,

@@ -8,6 +8,7 @@ namespace FlyMQ.Compatibility.ApacheTools;
 public sealed class ToolsGroups(ToolProcess tools) : ToolTest(tools)
 {
     [Fact]
+    [Trait("long", "clients")]
     [Covers(Feature.GroupAdmin)]
     public async Task A_group_is_listed_described_and_deleted()
     {

@@ -11,16 +11,10 @@ public sealed class AuditCommands : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        _broker = await BrokerProcess.StartAsync();
+        _broker = await BrokerPool.GetAsync("audit");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_broker is not null)
-        {
-            await _broker.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Recent_events_are_listed()
@@ -32,14 +26,15 @@ public sealed class AuditCommands : IAsyncLifetime
     [Fact]
     public async Task Events_are_found_by_user_type_and_time()
     {
-        var trail = Path.Combine(_broker.DataFolder, "audit", "audit.log");
+        await using var broker = await BrokerProcess.StartAsync();
+        var trail = Path.Combine(broker.DataFolder, "audit", "audit.log");
         // No event of this type exists without authentication, so one is added by hand.
         var line = (await File.ReadAllLinesAsync(trail)).First(l => l.Contains("cluster.join", StringComparison.Ordinal));
         await File.AppendAllTextAsync(trail, line.Replace("cluster.join", "auth.failure", StringComparison.Ordinal).Replace("\"user\":null", "\"user\":\"admin\"", StringComparison.Ordinal) + "\n");
-        var run = (await FlyMQCli.ShellAsync(_broker, "flymq-cli audit query --user admin --type auth.failure --start 2026-01-01T00:00:00Z")).Succeeded();
+        var run = (await FlyMQCli.ShellAsync(broker, "flymq-cli audit query --user admin --type auth.failure --start 2026-01-01T00:00:00Z")).Succeeded();
         Assert.Contains("auth.failure  admin", Assert.Single(run.Lines.Skip(1)), StringComparison.Ordinal);
-        Assert.Empty((await FlyMQCli.RunAsync(_broker, "audit query --user bob --type auth.failure")).Lines.Skip(1));
-        var verified = await FlyMQCli.ShellAsync(_broker, "flymq-cli audit verify");
+        Assert.Empty((await FlyMQCli.RunAsync(broker, "audit query --user bob --type auth.failure")).Lines.Skip(1));
+        var verified = await FlyMQCli.ShellAsync(broker, "flymq-cli audit verify");
         Assert.Equal(1, verified.ExitCode);
         Assert.StartsWith($"CHANGED: {trail}, line ", verified.Output, StringComparison.Ordinal);
     }

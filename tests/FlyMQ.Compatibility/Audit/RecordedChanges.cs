@@ -15,6 +15,7 @@ public sealed class RecordedChanges
     private const int Kills = 20;
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task Administrative_calls_of_a_client_are_in_the_trail()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -43,6 +44,7 @@ public sealed class RecordedChanges
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task A_thousand_produces_after_the_first_add_no_line_and_no_byte()
     {
         SuiteEnvironment.OnlyFlyMQ();

@@ -8,6 +8,9 @@ namespace FlyMQ.Compatibility.Brokers;
 /// </summary>
 public sealed class BrokerPool : IAsyncDisposable
 {
+    /// <summary>The broker of the client libraries and kcat. Its own settings stay as they are.</summary>
+    internal const string OfClients = "clients";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<BrokerProcess>>> Brokers = new();
 
     internal static Task<BrokerProcess> GetAsync(string name) =>

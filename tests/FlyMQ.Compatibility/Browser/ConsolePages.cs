@@ -37,18 +37,12 @@ public sealed class ConsolePages
         ("access/quotas", "No quotas"),
     ];
 
-    [Fact]
-    public Task Every_page_shows_its_data_and_fits_the_screen() => VisitAsync(ColorScheme.Light, 1360, runsAxe: false);
-
     [Theory]
     [Trait("long", "console")]
     [InlineData(ColorScheme.Light, 1360)]
     [InlineData(ColorScheme.Dark, 1360)]
     [InlineData(ColorScheme.Light, 390)]
-    public Task Every_page_shows_its_data_fits_the_screen_and_is_accessible(ColorScheme theme, int width) =>
-        VisitAsync(theme, width, runsAxe: true);
-
-    private static async Task VisitAsync(ColorScheme theme, int width, bool runsAxe)
+    public async Task Every_page_shows_its_data_fits_the_screen_and_is_accessible(ColorScheme theme, int width)
     {
         await using var broker = await ConsoleTab.StartBrokerAsync();
         using var kafka = new KafkaView(broker.Address);
@@ -80,7 +74,7 @@ public sealed class ConsolePages
                 faults.Add($"{place} is wider than the screen");
             }
 
-            var violations = runsAxe ? (await tab.Page.RunAxe()).Violations : [];
+            var violations = (await tab.Page.RunAxe()).Violations;
             faults.AddRange(violations.Select(v => $"{place}: {v.Help}: {v.Nodes[0].Html}"));
         }
 

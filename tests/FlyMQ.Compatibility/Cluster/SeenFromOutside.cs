@@ -133,6 +133,7 @@ public sealed class SeenFromOutside
     }
 
     [Fact]
+    [Trait("long", "cluster")]
     public async Task Any_node_has_the_audit_events_of_all_and_names_those_that_are_missing()
     {
         await using var cluster = await ClusterProcesses.StartAsync(Flags);

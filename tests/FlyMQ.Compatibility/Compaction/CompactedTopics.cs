@@ -62,6 +62,7 @@ public sealed class CompactedTopics
     }
 
     [Fact]
+    [Trait("long", "clients")]
     public async Task Aborted_records_and_their_markers_go_and_committed_ones_stay_visible()
     {
         SuiteEnvironment.OnlyFlyMQ();

@@ -18,6 +18,7 @@ public sealed class DocumentedCommands
     private static readonly Dictionary<string, string> KafkaScripts = new() { ["kafka-configs.sh"] = Tool.Configs, ["kafka-acls.sh"] = Tool.Acls, ["kafka-consumer-groups.sh"] = Tool.ConsumerGroups };
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task Every_command_of_the_observability_page_does_what_the_page_says() => await RunAsync(await PageAsync(
         "docs/monitoring.md", ["curl", "jq", "kcat", "prometheus", "promtool", "pgrep", "dotnet-counters"], ["./run.sh", "flymq_consumer_group_lag"]));
 

@@ -20,7 +20,7 @@ public sealed class BackupUnderLoad
     private int _committed;
 
     [Fact]
-    [Trait("scaled", "backup")]
+    [Trait("long", "backup")]
     public async Task A_backup_has_every_transaction_up_to_one_moment_after_its_beginning()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -51,7 +51,7 @@ public sealed class BackupUnderLoad
         List<(string Folder, int Committed)> backups = [];
         try
         {
-            while (backups.Count < TestSize.Of(1, 6))
+            while (backups.Count < 6)
             {
                 var due = Volatile.Read(ref _committed) + (backups.Count == 0 ? 100 : 10);
                 await Until.TrueAsync("more is committed", () =>

@@ -13,6 +13,7 @@ public sealed class ConfigsOutliveTheBroker
     private static readonly ConfigResource Broker = new() { Type = ResourceType.Broker, Name = "1" };
 
     [Fact]
+    [Trait("long", "kills")]
     public async Task Configurations_that_were_altered_at_run_time_survive_a_kill()
     {
         Librdkafka.EnsureLoaded();

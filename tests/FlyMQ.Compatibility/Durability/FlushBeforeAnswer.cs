@@ -18,6 +18,7 @@ public sealed partial class FlushBeforeAnswer
     public async Task No_answer_to_acks_all_or_1_leaves_before_its_batch_is_on_stable_storage() => Assert.Empty(await UncoveredAsync("commit"));
 
     [Fact]
+    [Trait("long", "kills")]
     public async Task The_same_trace_shows_answers_that_leave_early_when_nothing_is_flushed() => Assert.Equal(Requests, (await UncoveredAsync("none")).Count);
 
     private static async Task<List<string>> UncoveredAsync(string sync)
@@ -30,7 +31,7 @@ public sealed partial class FlushBeforeAnswer
         {
             await using (var broker = await BrokerProcess.StartAsync(new BrokerSettings
             {
-                Wrapper = [strace, "-f", "-s", "400", "-e", "trace=openat,open,pwrite64,pwritev,pwritev2,sendmsg,sendto,fsync,fdatasync", "-o", trace],
+                Wrapper = [strace, "-f", "--seccomp-bpf", "-s", "400", "-e", "trace=openat,open,pwrite64,pwritev,pwritev2,sendmsg,sendto,fsync,fdatasync", "-o", trace],
                 FlyMQ = new Dictionary<string, string> { ["storage.sync"] = sync },
             }))
             {

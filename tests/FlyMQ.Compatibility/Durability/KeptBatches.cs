@@ -21,7 +21,7 @@ public sealed class KeptBatches
     private int _sent;
 
     [Fact]
-    [Trait("scaled", "kills")]
+    [Trait("long", "kills")]
     public async Task Kept_records_outlive_kills_come_back_from_a_backup_and_go_with_their_topic()
     {
         SuiteEnvironment.OnlyFlyMQ();
@@ -47,7 +47,7 @@ public sealed class KeptBatches
             await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = Partitions }]);
         }
 
-        for (var kills = TestSize.Of(1, 8); kills > 0; kills--)
+        for (var kills = 8; kills > 0; kills--)
         {
             await KillUnderLoadAsync(broker);
             await broker.StartAgainAsync();

@@ -12,7 +12,7 @@ namespace FlyMQ.Compatibility.Durability;
 [Trait("scaled", "kills")]
 public sealed class KilledUnderLoad
 {
-    private const int Partitions = 8, Kills = 5;
+    private const int Partitions = 8;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     public static TheoryData<bool, bool, string> Setups =>
@@ -37,11 +37,12 @@ public sealed class KilledUnderLoad
         var topic = await CreateTopicAsync(broker);
         var acknowledged = new ConcurrentDictionary<(int Partition, long Offset), string>();
         var committed = new Dictionary<int, long>();
-        for (var kill = 0; kill < Kills; kill++)
+        for (var kill = 0; kill < TestSize.Of(1, 5); kill++)
         {
             using (var load = new CancellationTokenSource())
             {
                 var producing = Task.Run(() => Produce(broker, topic, idempotent, kill, acknowledged, load.Token), cancel);
+                await Until.TrueAsync("the load has begun", () => acknowledged.Count > 1000, Patience);
                 await Task.Delay(random.Next(300, 1200), cancel);
                 var offsets = Commit(broker, topic, acknowledged);
                 await Task.Delay(random.Next(50, 300), cancel);

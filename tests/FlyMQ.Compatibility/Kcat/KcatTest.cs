@@ -34,7 +34,7 @@ public abstract class KcatTest : ClientTest
         }
     }
 
-    internal virtual Task<BrokerProcess> OpenBrokerAsync() => BrokerPool.GetAsync(ClientColumns.Kcat);
+    internal virtual Task<BrokerProcess> OpenBrokerAsync() => BrokerPool.GetAsync(BrokerPool.OfClients);
 
     internal async Task<string> NewTopicAsync(int partitions = 1)
     {

@@ -11,6 +11,7 @@ public sealed class Latencies
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(4);
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task The_wait_for_records_is_not_part_of_a_consumes_latency()
     {
         SuiteEnvironment.OnlyFlyMQ();

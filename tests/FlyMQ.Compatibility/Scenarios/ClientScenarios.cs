@@ -33,7 +33,7 @@ public abstract class ClientScenarios : ClientTest
         }
     }
 
-    internal virtual Task<BrokerProcess> OpenBrokerAsync() => BrokerPool.GetAsync(Name);
+    internal virtual Task<BrokerProcess> OpenBrokerAsync() => BrokerPool.GetAsync(BrokerPool.OfClients);
 
     internal async Task<string> NewTopicAsync(int partitions = 1, IReadOnlyDictionary<string, string>? configs = null)
     {

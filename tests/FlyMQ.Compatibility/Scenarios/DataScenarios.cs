@@ -9,14 +9,18 @@ public abstract class DataScenarios : ClientScenarios
 {
     private const int Megabyte = 1 << 20;
 
-    [Theory]
-    [InlineData(Codec.None)]
-    [InlineData(Codec.Gzip)]
-    [InlineData(Codec.Snappy)]
-    [InlineData(Codec.Lz4)]
-    [InlineData(Codec.Zstd)]
+    // One test, because each test starts its client's process.
+    [Fact]
     [Covers(Feature.Codecs, Feature.Acks)]
-    public async Task Every_codec_and_acks_round_trips(Codec codec)
+    public async Task Every_codec_and_acks_round_trips()
+    {
+        foreach (var codec in Enum.GetValues<Codec>())
+        {
+            await RoundTripAsync(codec);
+        }
+    }
+
+    private async Task RoundTripAsync(Codec codec)
     {
         var topic = await NewTopicAsync();
         List<string> sent = [];

@@ -33,6 +33,7 @@ public sealed class FirstStart
     }
 
     [Fact]
+    [Trait("long", "clients")]
     public async Task The_password_can_come_from_the_environment()
     {
         KcatProgram.Require();

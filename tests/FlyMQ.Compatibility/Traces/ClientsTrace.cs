@@ -103,6 +103,7 @@ public sealed class ClientsTrace
     }
 
     [Fact]
+    [Trait("long", "observability")]
     public async Task A_fetch_a_commit_and_what_writes_metadata_have_their_spans_and_an_empty_fetch_has_none()
     {
         SuiteEnvironment.OnlyFlyMQ();

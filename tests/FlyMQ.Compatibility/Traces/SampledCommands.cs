@@ -11,6 +11,7 @@ namespace FlyMQ.Compatibility.Traces;
 public sealed class SampledCommands
 {
     [Fact]
+    [Trait("long", "observability")]
     public async Task The_command_of_a_request_is_traced_only_together_with_its_request()
     {
         SuiteEnvironment.OnlyFlyMQ();

@@ -12,21 +12,20 @@ namespace FlyMQ.Protocol.Tests.Messages;
 /// <summary>Broken bytes end in one exception, and cost no more memory than a multiple of what was sent.</summary>
 public sealed class MalformedFramesTests
 {
-    private const int SeedsPerVersion = 60;
-
     // A struct on the wire may take few bytes and an object takes dozens: the factor is what a frame can be blown up by, not by what it claims.
     private const int BytesPerByte = 100, BytesAtLeast = 64 * 1024;
 
     public static TheoryData<string> Names => MessageCodec.Names;
 
     [Theory, MemberData(nameof(Names))]
+    [Trait("scaled", "simulation")]
     public void A_mutated_message_is_read_or_refused(string name)
     {
         var codec = MessageCodec.All[name];
         var refused = 0;
         foreach (var version in codec.Layout.Versions)
         {
-            for (var seed = 0; seed < SeedsPerVersion; seed++)
+            for (var seed = 0; seed < TestSize.Of(15, 60); seed++)
             {
                 var random = new Random(seed);
                 var valid = new LayoutEncoder(codec.Layout, version) { UnknownTags = random }

@@ -35,17 +35,19 @@ public sealed class StringCacheTests
     }
 
     [Fact]
+    [Trait("scaled", "simulation")]
     public async Task Names_of_connections_that_share_the_cache_are_never_exchanged()
     {
         // One slot, so that each name replaces the others' all the time.
         var strings = new StringCache(slots: 1);
         var wrong = new ConcurrentBag<string>();
+        var reads = TestSize.Of(200_000, 2_000_000);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(connection => Task.Factory.StartNew(
             () =>
             {
                 var name = $"topic-{connection}";
                 byte[] wire = [(byte)(name.Length + 1), .. Encoding.UTF8.GetBytes(name)];
-                for (var i = 0; i < 2_000_000 && wrong.IsEmpty; i++)
+                for (var i = 0; i < reads && wrong.IsEmpty; i++)
                 {
                     if (new WireReader(wire, strings).ReadString(compact: true) is var read && read != name)
                     {

@@ -178,6 +178,7 @@ public sealed class AdminApiTests : IDisposable
     }
 
     [Fact]
+    [Trait("long", "limits")]
     public async Task A_user_who_asks_in_a_loop_is_told_how_long_to_wait()
     {
         await using var broker = await StartAsync();

@@ -8,15 +8,16 @@ public sealed class ReleaseTests
 {
     private static readonly string Releases = Path.Combine(Repository.Root, "tests", "releases");
 
-    public static TheoryData<string> Folders => ArchivesOf("killed.", "clean.");
+    public static TheoryData<string> Folders => [.. ArchivesOf("killed.", "clean.")];
 
-    public static TheoryData<string> Killed => ArchivesOf("killed.");
+    // The quick suite opens the largest, which has the most features.
+    public static TheoryData<string> Killed => [.. TestSize.Rows(1, ArchivesOf("killed."))];
 
-    public static TheoryData<string> Stopped => ArchivesOf("clean.");
+    public static TheoryData<string> Stopped => [.. ArchivesOf("clean.")];
 
-    public static TheoryData<string> Clusters => ArchivesOf("cluster-");
+    public static TheoryData<string> Clusters => [.. ArchivesOf("cluster-")];
 
-    [Theory, MemberData(nameof(Killed))]
+    [Theory, MemberData(nameof(Killed)), Trait("scaled", "releases")]
     public Task A_data_folder_of_a_release_opens_whole(string archive) => CheckAsync(archive);
 
     [Theory, MemberData(nameof(Stopped)), Trait("long", "releases")]
@@ -40,11 +41,12 @@ public sealed class ReleaseTests
     [Fact, Trait("scaled", "releases")]
     public Task What_the_releases_offered_still_works() => CheckAsync("surface");
 
-    private static TheoryData<string> ArchivesOf(params string[] beginnings) =>
+    private static string[] ArchivesOf(params string[] beginnings) =>
         [
             .. Directory
                 .EnumerateFiles(Releases, "*.tar.xz", SearchOption.AllDirectories)
                 .Where(path => beginnings.Any(b => Path.GetFileName(path).StartsWith(b, StringComparison.Ordinal)))
+                .OrderByDescending(path => new FileInfo(path).Length)
                 .Select(path => Path.GetRelativePath(Releases, path)),
         ];
 

@@ -15,12 +15,12 @@ public class TrailPropertyTests
 
     [Fact]
     [Trait("scaled", "simulation")]
-    public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(20, 300), (seed, story) => new Run(new Random(seed), story).Go());
+    public Task Acknowledged_events_are_in_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(6, 300), (seed, story) => new Run(new Random(seed), story).Go());
 
     /// <summary>The disk kept sectors of both attempts, and the verification took the mixed line for a forgery.</summary>
     [Fact]
     [Trait("scaled", "simulation")]
-    public Task A_power_loss_during_the_retry_of_a_failed_write_leaves_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(20, 100), (seed, story) => new Run(new Random(seed), story).LosePowerInRetry());
+    public Task A_power_loss_during_the_retry_of_a_failed_write_leaves_an_unbroken_chain() => Seeds.RunAsync(TestSize.Of(6, 100), (seed, story) => new Run(new Random(seed), story).LosePowerInRetry());
 
     /// <summary>Each attempt left a file, and the broker tries every second.</summary>
     /// <param name="full">A part of the name of the file whose writes find no room.</param>

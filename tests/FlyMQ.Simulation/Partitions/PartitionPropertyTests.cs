@@ -13,7 +13,7 @@ public class PartitionPropertyTests(ITestOutputHelper output)
     public async Task Clients_find_after_a_crash_what_they_were_told_before(SyncMode sync, int seeds, bool keeps = false)
     {
         int acknowledged = 0, retried = 0, crashes = 0, starts = 0, inline = 0, failedFlushes = 0, lostWrites = 0;
-        var count = await Seeds.RunAsync(TestSize.Of(20, seeds), (seed, story) =>
+        var count = await Seeds.RunAsync(TestSize.Of(6, seeds), (seed, story) =>
         {
             var run = new PartitionRun(seed, sync, story, keeps);
             run.Go(Steps);

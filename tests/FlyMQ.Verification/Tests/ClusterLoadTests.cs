@@ -10,6 +10,7 @@ namespace FlyMQ.Verification.Tests;
 public sealed class ClusterLoadTests
 {
     [Fact]
+    [Trait("long", "cluster")]
     public async Task Every_record_is_in_its_place_after_a_leader_is_killed_and_a_node_is_wiped()
     {
         var options = new LoadOptions

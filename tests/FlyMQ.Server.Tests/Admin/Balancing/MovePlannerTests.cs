@@ -101,6 +101,7 @@ public sealed class MovePlannerTests
         });
 
     [Fact]
+    [Trait("long", "sizes")]
     public void Two_new_nodes_get_their_share_of_each_topic_among_10000_partitions_with_the_fewest_moves()
     {
         var layout = new ClusterLayout(

@@ -192,6 +192,7 @@ public sealed class RecordRouteTests(SharedBroker shared)
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public async Task Large_records_end_pages_early_and_none_is_lost()
     {
         await shared.CreateAsync("large", 2);
