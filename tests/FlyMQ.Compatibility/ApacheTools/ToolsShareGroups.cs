@@ -1,4 +1,3 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Processes;
 using FlyMQ.Compatibility.Scenarios;
 
@@ -10,7 +9,7 @@ public sealed class ToolsShareGroups(ToolProcess tools) : ToolTest(tools)
     [Fact]
     public async Task The_worker_of_the_manual_finishes_its_jobs()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/queues.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/queues.md"));
         var source = Path.Combine(Broker.Folder, "Worker.java");
         await File.WriteAllTextAsync(source, page.Split("```java\n")[1].Split("```")[0]);
         var configure = page.Split("kafka-configs.sh --bootstrap-server localhost:9092 ")[1].Split('\n')[0];

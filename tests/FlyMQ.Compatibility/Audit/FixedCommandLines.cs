@@ -84,7 +84,7 @@ public sealed class FixedCommandLines
         Programs.Require("curl");
         Programs.Require("ip");
         Assert.SkipWhen(
-            new[] { SuiteEnvironment.RepositoryRoot, Path.GetTempPath() }.Any(path =>
+            new[] { Repository.Root, Path.GetTempPath() }.Any(path =>
                 path.StartsWith("/var/", StringComparison.Ordinal)
             ),
             "the test hides /var, and the checkout or the temporary folder is in it"
@@ -155,7 +155,7 @@ public sealed class FixedCommandLines
     public void The_example_for_Filebeat_reads_the_trail()
     {
         var example = File.ReadAllText(
-            Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/filebeat/filebeat-flymq.yml")
+            Path.Combine(Repository.Root, "examples/filebeat/filebeat-flymq.yml")
         );
         Assert.Contains($"- {Trail}\n", example, StringComparison.Ordinal);
         // By default Filebeat ignores a file below 1 KiB, and a quiet day's trail is smaller.

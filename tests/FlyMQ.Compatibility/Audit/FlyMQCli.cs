@@ -8,7 +8,7 @@ internal static class FlyMQCli
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    public static string Folder => Path.Combine(SuiteEnvironment.RepositoryRoot, "src/FlyMQ.Cli/bin/Release/net11.0");
+    public static string Folder => Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net11.0");
 
     /// <param name="broker">The broker whose data folder <c>FLYMQ_DATA_DIR</c> names.</param>
     /// <param name="arguments">The arguments as they are typed.</param>

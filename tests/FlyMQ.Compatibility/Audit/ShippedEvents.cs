@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Scenarios;
 using FlyMQ.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
@@ -121,7 +120,7 @@ public sealed class ShippedEvents : IDisposable
         }
     }
 
-    private static string Example(string name) => Path.Combine(SuiteEnvironment.RepositoryRoot, "examples", name);
+    private static string Example(string name) => Path.Combine(Repository.Root, "examples", name);
 
     /// <summary>Starts a program, and adds lines to the trail until the server has received what is expected.</summary>
     private async Task<string> ExpectAsync(ProcessStartInfo start, Func<string, bool> isExpected)

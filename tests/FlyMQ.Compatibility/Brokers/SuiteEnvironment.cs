@@ -5,8 +5,6 @@ namespace FlyMQ.Compatibility.Brokers;
 /// </summary>
 internal static class SuiteEnvironment
 {
-    public static string RepositoryRoot { get; } = FindRoot();
-
     public static BrokerTarget Target { get; } = Environment.GetEnvironmentVariable("FLYMQ_COMPAT_TARGET") switch
     {
         null or "" or "flymq" => BrokerTarget.FlyMQ,
@@ -16,7 +14,7 @@ internal static class SuiteEnvironment
 
     public static string FlyMQBinary { get; } = Environment.GetEnvironmentVariable("FLYMQ_BINARY") is { Length: > 0 } path
         ? path
-        : Path.Combine(RepositoryRoot, "src/FlyMQ.Server/bin/Release/net11.0/flymq");
+        : Path.Combine(Repository.Root, "src/FlyMQ.Server/bin/Release/net11.0/flymq");
 
     public static bool IsKafka => Target == BrokerTarget.ApacheKafka;
 
@@ -24,17 +22,4 @@ internal static class SuiteEnvironment
     public static void OnlyFlyMQ() => Assert.SkipWhen(IsKafka, "FlyMQ's own promise; not checked against Apache Kafka");
 
     public static string HelperPath(string relative) => Path.Combine(AppContext.BaseDirectory, "Helpers", relative);
-
-    private static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "FlyMQ.slnx")))
-            {
-                return folder.FullName;
-            }
-        }
-
-        throw new InvalidOperationException("FlyMQ.slnx is in no folder above the test binary");
-    }
 }

@@ -17,7 +17,7 @@ public sealed partial class ProxiedConsoles
         await using var first = await ConsoleTab.StartBrokerAsync(("admin.trusted_proxies", "127.0.0.1"));
         await using var second = await ConsoleTab.StartBrokerAsync();
         var (folder, port) = (Directory.CreateTempSubdirectory("flymq-nginx-"), FreePorts.Take(1));
-        var manual = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/admin-api.md"));
+        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/admin-api.md"));
         var block = Block().Match(manual).Value.Replace(":8080;", $":{first.AdminPort}/;", StringComparison.Ordinal);
         await File.WriteAllTextAsync(
             Path.Combine(folder.FullName, "nginx.conf"),

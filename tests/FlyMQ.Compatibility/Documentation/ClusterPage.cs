@@ -1,4 +1,3 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.Packages;
 
 namespace FlyMQ.Compatibility.Documentation;
@@ -13,7 +12,7 @@ public sealed class ClusterPage
         return PrivateMachine.RunAsync(
             "cluster",
             ["docs/cluster.md"],
-            _ => Task.FromResult(Path.Combine(SuiteEnvironment.RepositoryRoot, "src")),
+            _ => Task.FromResult(Path.Combine(Repository.Root, "src")),
             "java"
         );
     }

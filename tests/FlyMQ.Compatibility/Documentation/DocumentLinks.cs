@@ -1,12 +1,11 @@
 using System.Text.RegularExpressions;
-using FlyMQ.Compatibility.Brokers;
 
 namespace FlyMQ.Compatibility.Documentation;
 
 /// <summary>The documents link to many source files and to each other's headings, and both move.</summary>
 public sealed partial class DocumentLinks
 {
-    private static readonly string Root = SuiteEnvironment.RepositoryRoot;
+    private static readonly string Root = Repository.Root;
 
     /// <summary>Each link's page and text, the full path of its target, and its anchor or nothing.</summary>
     private static List<(string Link, string File, string Anchor)> Links =>

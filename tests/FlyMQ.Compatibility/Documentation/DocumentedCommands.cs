@@ -167,13 +167,13 @@ public sealed class DocumentedCommands
         return blocks;
     }
 
-    private static Task<string> TextOfAsync(string path) => File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, path));
+    private static Task<string> TextOfAsync(string path) => File.ReadAllTextAsync(Path.Combine(Repository.Root, path));
 
     /// <param name="addPrograms">Adds programs to a folder of the path.</param>
     private static async Task RunAsync(IReadOnlyList<string> blocks, Func<string, Task>? addPrograms = null)
     {
         var folder = Directory.CreateTempSubdirectory("flymq-documented-");
-        var data = new DirectoryInfo(Path.Combine(SuiteEnvironment.RepositoryRoot, "data"));
+        var data = new DirectoryInfo(Path.Combine(Repository.Root, "data"));
         var hadData = data.Exists;
         data.Create();
         try
@@ -188,11 +188,11 @@ public sealed class DocumentedCommands
                 // Processes that still run when the script ends are killed with its process namespace.
                 ["--map-root-user", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child", "bash", "-c", Script(blocks)],
                 limit: Patience,
-                folder: SuiteEnvironment.RepositoryRoot,
+                folder: Repository.Root,
                 environment: new Dictionary<string, string>
                 {
                     ["TMPDIR"] = folder.FullName,
-                    ["PATH"] = $"{folder.FullName}:{SuiteEnvironment.RepositoryRoot}/src/FlyMQ.Server/bin/Release/net11.0:{Environment.GetEnvironmentVariable("PATH")}",
+                    ["PATH"] = $"{folder.FullName}:{Repository.Root}/src/FlyMQ.Server/bin/Release/net11.0:{Environment.GetEnvironmentVariable("PATH")}",
                 });
             Assert.True(run.ExitCode == 0, $"exit code {run.ExitCode}\n{run.Output}\n{run.Error}\n{Logs(folder)}");
         }

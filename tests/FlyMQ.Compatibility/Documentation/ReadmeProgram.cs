@@ -12,7 +12,7 @@ public sealed partial class ReadmeProgram
     public async Task The_program_of_the_README_writes_a_record_and_reads_it()
     {
         SuiteEnvironment.OnlyFlyMQ();
-        var readme = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, "README.md"), TestContext.Current.CancellationToken);
+        var readme = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "README.md"), TestContext.Current.CancellationToken);
         var program = Program().Match(readme).Groups["code"].Value;
         Assert.Contains("localhost:9092", program, StringComparison.Ordinal);
 

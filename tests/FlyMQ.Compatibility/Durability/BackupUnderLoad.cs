@@ -163,7 +163,7 @@ public sealed class BackupUnderLoad
         var page = await Metrics.Scrape.OfAsync(restored.MetricsPort);
         Assert.Equal(0, page["flymq_partitions_offline"]);
         Assert.Equal(0, page["flymq_storage_stray_logs"]);
-        var cli = Path.Combine(SuiteEnvironment.RepositoryRoot, "src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli");
+        var cli = Path.Combine(Repository.Root, "src/FlyMQ.Cli/bin/Release/net11.0/flymq-cli");
         (await ProgramRun.OfAsync(cli, ["audit", "verify", "--data-dir", restored.DataFolder])).Succeeded();
     }
 

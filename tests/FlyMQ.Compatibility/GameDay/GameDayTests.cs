@@ -60,7 +60,7 @@ public sealed class GameDayTests : IAsyncDisposable
     [Fact]
     public void The_documentation_has_the_table_of_all_situations()
     {
-        var page = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/GameDay/README.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "tests/FlyMQ.Compatibility/GameDay/README.md"));
         var rows = Situations.All.Select(s => s.Alert is null ? $"| {s.Happens} | none | | |\n" : $"| {s.Happens} | `{s.Alert}` | {s.Within} min | {s.Shows?.Panel} |\n".Replace("|  |", "| |", StringComparison.Ordinal));
         Assert.Contains($"|---|---|---|---|\n{string.Concat(rows)}\n", page, StringComparison.Ordinal);
     }

@@ -42,7 +42,7 @@ public sealed partial class KubernetesPod
         var veth = await ProgramRun.OfAsync(unshare, ["--map-root-user", "--net", "ip", "link", "add", "name", "a0", "type", "veth", "peer", "name", "b0"]);
         Assert.SkipUnless(veth.ExitCode == 0, $"This machine makes no veth pair in a network of the test's own: {veth.Error}");
 
-        var manifest = await File.ReadAllTextAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/kubernetes/flymq.yaml"), TestContext.Current.CancellationToken);
+        var manifest = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples/kubernetes/flymq.yaml"), TestContext.Current.CancellationToken);
         var variables = Variable().Matches(manifest).ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
         var annotations = Annotation().Matches(manifest).ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
         Assert.Equal("true", annotations.GetValueOrDefault("scrape"));

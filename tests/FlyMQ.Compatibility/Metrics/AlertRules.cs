@@ -1,4 +1,3 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Metrics;
@@ -73,7 +72,7 @@ public sealed class AlertRules
     [Fact]
     public void Every_alert_leads_to_a_runbook_that_says_what_it_means_what_to_look_at_and_what_to_do()
     {
-        var runbooks = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/runbooks.md")).Split("\n### ").Skip(1).ToList();
+        var runbooks = File.ReadAllText(Path.Combine(Repository.Root, "docs/runbooks.md")).Split("\n### ").Skip(1).ToList();
         Assert.Equal(RuleFiles.AlertTexts.Select(alert => alert.Name), runbooks.Select(runbook => runbook.Split('\n')[0]));
         Assert.All(runbooks, runbook => Assert.Matches(@"\n\n\w.+\. \*\*Look at\*\* .+\. \*\*Do:\*\* .+\.\n", runbook));
         Assert.All(RuleFiles.AlertTexts, alert => Assert.EndsWith($"/runbooks.md#{alert.Name}", alert.RunbookUrl, StringComparison.OrdinalIgnoreCase));
@@ -87,7 +86,7 @@ public sealed class AlertRules
     [Fact]
     public void The_documentation_lists_every_alert_and_no_other()
     {
-        var documentation = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/runbooks.md"));
+        var documentation = File.ReadAllText(Path.Combine(Repository.Root, "docs/runbooks.md"));
         var listed = documentation.Split("\n### ").Skip(1).Select(runbook => runbook.Split('.')[0].Split("\n\n"));
         Assert.Equal(
             RuleFiles.AlertTexts.Select(alert => $"{alert.Name} {alert.Severity}").Order(StringComparer.Ordinal),

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using FlyMQ.Compatibility.Brokers;
 
 namespace FlyMQ.Compatibility.Metrics;
 
@@ -69,7 +68,7 @@ internal sealed partial class Dashboard
         select ((string)variable["name"]!, query.Groups["selector"].Value, query.Groups["label"].Value);
 
     public static Dashboard Read() =>
-        new(JsonNode.Parse(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/grafana/flymq-dashboard.json")))!);
+        new(JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "examples/grafana/flymq-dashboard.json")))!);
 
     /// <summary>Replaces <c>$name</c> and <c>${name}</c> by the chosen values, as Grafana does before it sends a query.</summary>
     public static string Substitute(string expression, IReadOnlyDictionary<string, string> values) =>

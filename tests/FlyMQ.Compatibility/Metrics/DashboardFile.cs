@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.TestKit.Telemetry;
 
 namespace FlyMQ.Compatibility.Metrics;
@@ -91,7 +90,7 @@ public sealed class DashboardFile
     [Fact]
     public void It_shows_all_documented_metrics_and_no_others()
     {
-        var metrics = FixedMetrics.NamesIn(System.IO.File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
+        var metrics = FixedMetrics.NamesIn(System.IO.File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         Assert.True(metrics.Count > 80, "the documentation's tables are not found");
         var shown = RuleFiles.MetricsIn(string.Join('\n', File.Queries.Select(q => q.Expression)));
         string[] Samples(string metric) => [metric, $"{metric}_bucket", $"{metric}_sum", $"{metric}_count"];

@@ -205,7 +205,7 @@ public sealed class EveryMetric
 
     private static void CheckContract(Scrape scrape)
     {
-        var documented = FixedMetrics.NamesIn(File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md")));
+        var documented = FixedMetrics.NamesIn(File.ReadAllText(Path.Combine(Repository.Root, "docs/metrics.md")));
         Assert.Empty(FixedMetrics.All.Except(scrape.Descriptions()));
         Assert.Empty(scrape.Descriptions().Select(FixedMetrics.NameOf).Except(documented));
     }

@@ -16,7 +16,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
     /// <summary>Service discovery gives targets labels of its own, and rules must join series all the same.</summary>
     private const string FurtherLabel = "labels: { env: test }";
 
-    public static readonly string Examples = Path.Combine(SuiteEnvironment.RepositoryRoot, "examples/prometheus");
+    public static readonly string Examples = Path.Combine(Repository.Root, "examples/prometheus");
     private readonly string _folder = Directory.CreateTempSubdirectory("flymq-prometheus-").FullName;
     private readonly HttpClient _http;
     private readonly Process _process;
@@ -41,7 +41,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
         start.ArgumentList.Add($"--storage.tsdb.path={_folder}/series");
         start.ArgumentList.Add($"--web.listen-address=127.0.0.1:{port}");
         start.ArgumentList.Add($"--web.external-url=http://127.0.0.1:{port}");
-        start.ArgumentList.Add($"--web.user-assets={SuiteEnvironment.RepositoryRoot}/docs");
+        start.ArgumentList.Add($"--web.user-assets={Repository.Root}/docs");
         start.ArgumentList.Add("--enable-feature=exemplar-storage");
         start.ArgumentList.Add("--log.level=warn");
         _process = Process.Start(start)!;

@@ -1,5 +1,4 @@
 using System.Xml.Linq;
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Packages;
@@ -15,7 +14,7 @@ public sealed class AspirePackage
 
     private static async Task<string> PackAsync(DirectoryInfo folder)
     {
-        var root = SuiteEnvironment.RepositoryRoot;
+        var root = Repository.Root;
         var version = XDocument
             .Load(Path.Combine(root, "Directory.Packages.props"))
             .Descendants("PackageVersion")

@@ -20,7 +20,7 @@ internal static class PrivateMachine
     /// <summary>The folder that <c>PACKAGES_DIR</c> names.</summary>
     public static string? ReadyPackages =>
         Environment.GetEnvironmentVariable("PACKAGES_DIR") is { Length: > 0 } ready
-            ? Path.GetFullPath(ready, SuiteEnvironment.RepositoryRoot)
+            ? Path.GetFullPath(ready, Repository.Root)
             : null;
 
     /// <summary>The ready packages. Without them the first caller publishes.</summary>
@@ -52,7 +52,7 @@ internal static class PrivateMachine
         try
         {
             var blocks = folder.CreateSubdirectory("blocks").FullName;
-            var texts = pages.Select(page => File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, page)));
+            var texts = pages.Select(page => File.ReadAllText(Path.Combine(Repository.Root, page)));
             foreach (var (number, block) in texts.SelectMany(ShellBlocks.Of).Index())
             {
                 await File.WriteAllTextAsync(Path.Combine(blocks, $"{number}"), $"{block}\n");
@@ -62,7 +62,7 @@ internal static class PrivateMachine
                 "bash",
                 [
                     Path.Combine(
-                        SuiteEnvironment.RepositoryRoot,
+                        Repository.Root,
                         "tests/FlyMQ.Compatibility/Helpers/packages/machine.sh"
                     ),
                     script,
@@ -71,7 +71,7 @@ internal static class PrivateMachine
                 folder: folder.FullName,
                 environment: new Dictionary<string, string>
                 {
-                    ["CHECKOUT"] = SuiteEnvironment.RepositoryRoot,
+                    ["CHECKOUT"] = Repository.Root,
                     ["PACKAGES_DIR"] = await pack(folder),
                     ["KAFKA_PEER"] = Installed.Kafka ?? "",
                     ["KAFKAJS"] = SuiteEnvironment.HelperPath("kafkajs/node_modules"),
@@ -92,7 +92,7 @@ internal static class PrivateMachine
             return ready;
         }
 
-        var root = SuiteEnvironment.RepositoryRoot;
+        var root = Repository.Root;
         (
             await ProgramRun.OfAsync(Path.Combine(root, "publish.sh"), ["--unordered"], limit: TimeSpan.FromMinutes(40))
         ).Succeeded();

@@ -1,4 +1,3 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.TestKit.Processes;
 
 namespace FlyMQ.Compatibility.Packages;
@@ -16,7 +15,7 @@ public sealed class QueuesPackage
 
     private static async Task<string> PackAsync(DirectoryInfo folder)
     {
-        var root = SuiteEnvironment.RepositoryRoot;
+        var root = Repository.Root;
         var page = await File.ReadAllTextAsync(Path.Combine(root, Page));
         var worker = page.Split("```csharp\n")[1].Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "blocks/Worker.cs"), worker);

@@ -1,4 +1,3 @@
-using FlyMQ.Compatibility.Brokers;
 using FlyMQ.Compatibility.SideBySide;
 
 namespace FlyMQ.Compatibility.Results;
@@ -25,7 +24,7 @@ public sealed class ClientTableTests
     [Fact]
     public void A_new_table_leaves_the_rest_of_the_clients_page_as_it_is()
     {
-        var page = File.ReadAllText(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/clients.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs/clients.md"));
         Assert.Contains("\n## Differences from Apache Kafka\n", page, StringComparison.Ordinal);
         Assert.Equal(page, new ClientTable().ToMarkdown(page));
     }
@@ -34,7 +33,7 @@ public sealed class ClientTableTests
     [Fact]
     public void The_page_beside_the_comparison_lists_every_known_difference_from_Apache_Kafka()
     {
-        var path = Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/FlyMQ.Compatibility/SideBySide/README.md");
+        var path = Path.Combine(Repository.Root, "tests/FlyMQ.Compatibility/SideBySide/README.md");
         if (Environment.GetEnvironmentVariable("FLYMQ_WRITE_DOCS") == "1")
         {
             File.WriteAllText(path, KnownDifferences.ToMarkdown());

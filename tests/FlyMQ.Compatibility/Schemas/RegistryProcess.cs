@@ -98,7 +98,7 @@ public sealed class RegistryProcess
     {
         SuiteEnvironment.OnlyFlyMQ();
         await using var broker = BrokerProcess.Create(new BrokerSettings());
-        var archive = Path.Combine(SuiteEnvironment.RepositoryRoot, "tests/releases/6035b765/clean.tar.xz");
+        var archive = Path.Combine(Repository.Root, "tests/releases/6035b765/clean.tar.xz");
         (await ProgramRun.OfAsync("tar", ["xJf", archive, "-C", broker.Folder])).Succeeded();
         Assert.True(File.Exists(Path.Combine(broker.DataFolder, "meta.properties")));
         await broker.StartAgainAsync();

@@ -173,7 +173,7 @@ public sealed class JavaClientTelemetry : ClientTest
         SuiteEnvironment.OnlyFlyMQ();
         JavaHelper.Require();
         const string tool = "kafka-client-metrics.sh --bootstrap-server localhost:9092 ";
-        var page = await File.ReadAllLinesAsync(Path.Combine(SuiteEnvironment.RepositoryRoot, "docs/metrics.md"));
+        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/metrics.md"));
         var commands = page.Where(line => line.StartsWith(tool, StringComparison.Ordinal)).ToList();
         Assert.True(commands.Count >= 4, "the page has lost its commands");
         await using var broker = await BrokerProcess.StartAsync();

@@ -6,7 +6,7 @@ namespace FlyMQ.Metadata.Tests.Configs;
 /// <summary>Makes docs/topic-configs.md from the table that checks and describes configurations.</summary>
 internal static class TopicConfigDocs
 {
-    public static string Path { get; } = System.IO.Path.Combine(Root(), "docs", "topic-configs.md");
+    public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "topic-configs.md");
 
     public static string Render()
     {
@@ -39,15 +39,4 @@ internal static class TopicConfigDocs
     }
 
     private static string Code(string? value) => string.IsNullOrEmpty(value) ? "" : $"`{value}`";
-
-    private static string Root()
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(System.IO.Path.Combine(folder, "FlyMQ.slnx")))
-        {
-            folder = System.IO.Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("the repository's root is not above the tests");
-        }
-
-        return folder;
-    }
 }

@@ -148,7 +148,7 @@ public sealed class LogFileTests
     public async Task The_import_of_a_released_folder_may_lose_its_power_at_any_step(string release, string ending)
     {
         using var folder = new TempFolder();
-        var archive = Path.Combine(AppContext.BaseDirectory, "../../../../releases", release, $"{ending}.tar.xz");
+        var archive = Path.Combine(Repository.Root, "tests/releases", release, $"{ending}.tar.xz");
         await Process.RunAsync("tar", ["-xf", archive, "-C", folder.Path]);
         var metadata = Path.GetDirectoryName(
             Assert.Single(Directory.GetDirectories(folder.Path, "snapshots", SearchOption.AllDirectories))

@@ -11,13 +11,7 @@ public sealed partial class SeamTests
     [Fact]
     public void No_call_of_Linux_is_outside_the_seam()
     {
-        var root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "FlyMQ.slnx")))
-        {
-            root = Path.GetDirectoryName(root) ?? throw new InvalidOperationException("No repository found.");
-        }
-
-        var sources = Path.Combine(root, "src");
+        var sources = Path.Combine(Repository.Root, "src");
         var paths = Directory
             .EnumerateFiles(sources, "*.cs", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(sources, path))

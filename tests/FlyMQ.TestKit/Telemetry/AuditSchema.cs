@@ -6,7 +6,7 @@ namespace FlyMQ.TestKit.Telemetry;
 /// <summary>Holds lines against <c>docs/audit-event.schema.json</c>. Knows the keywords that the schema uses, and fails for any other.</summary>
 internal static class AuditSchema
 {
-    private static readonly JsonElement Schema = JsonDocument.Parse(File.ReadAllText(Path.Combine(Repository(), "docs", "audit-event.schema.json"))).RootElement;
+    private static readonly JsonElement Schema = JsonDocument.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs", "audit-event.schema.json"))).RootElement;
 
     public static void Check(string line)
     {
@@ -76,15 +76,4 @@ internal static class AuditSchema
         JsonValueKind.True or JsonValueKind.False => "boolean",
         var kind => kind.ToString().ToLowerInvariant(),
     };
-
-    private static string Repository()
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "FlyMQ.slnx")))
-        {
-            folder = Path.GetDirectoryName(folder.TrimEnd('/')) ?? throw new InvalidOperationException("The tests do not run inside the repository.");
-        }
-
-        return folder;
-    }
 }
