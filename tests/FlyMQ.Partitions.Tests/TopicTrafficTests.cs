@@ -87,6 +87,7 @@ public sealed class TopicTrafficTests
 
     /// <summary>Each group that went visited every topic. One DeleteGroups took minutes, and so did a stop.</summary>
     [Fact]
+    [Trait("long", "sizes")]
     public async Task A_group_that_goes_visits_only_the_topics_that_it_has_read()
     {
         var traffics = new TopicTraffics(MeasuringLimits.None);

@@ -111,6 +111,7 @@ public class RecordBatchTests
     }
 
     [Fact]
+    [Trait("scaled", "simulation")]
     public void Random_records_under_a_right_checksum_never_throw_and_agree_with_the_reader()
         => Gen.Select(PlainRecord.Some, Gen.Int[0, int.MaxValue], Gen.Byte, Gen.Int[1, 50]).Sample((records, at, value, pieceSize) =>
         {
@@ -126,7 +127,7 @@ public class RecordBatchTests
             }
 
             return fault is RecordBatchFault.None or RecordBatchFault.MalformedRecords;
-        }, iter: 3000);
+        }, iter: TestSize.Of(500, 3000));
 
     [Fact]
     public void Stamping_leaves_the_checksum_right()

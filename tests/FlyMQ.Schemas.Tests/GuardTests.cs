@@ -92,6 +92,7 @@ public sealed class GuardTests
     }
 
     [Fact]
+    [Trait("long", "schemas")]
     public void A_comparison_pays_for_the_values_that_it_steps_over()
     {
         var branches = string.Concat(Enumerable.Repeat("{'type':'integer','enum':[null]},", 9000));

@@ -14,9 +14,16 @@ public sealed class LostKeptTests : KeptStoreTests
 
     private string Target => Directory.CreateDirectory(Path.Combine(Root, "backup")).FullName;
 
-    public static MatrixTheoryData<int, string, bool> Losses => new([0, 2, 5], ["stop", "crash", "run"], [false, true]);
+    private static IEnumerable<(int, string, bool)> AllLosses =>
+        from lostFile in (int[])[0, 2, 5]
+        from after in (string[])["stop", "crash", "run"]
+        from isShortened in (bool[])[false, true]
+        select (lostFile, after, isShortened);
 
-    [Theory, MemberData(nameof(Losses))]
+    public static TheoryData<int, string, bool> Losses =>
+        new(TestSize.Rows(3, [.. new[] { (0, "stop", false), (2, "crash", true), (5, "run", false) }.Union(AllLosses)]));
+
+    [Theory, MemberData(nameof(Losses)), Trait("scaled", "faults")]
     public async Task A_log_goes_on_once_the_records_up_to_its_last_lost_batch_are_given_up(
         int lostFile,
         string after,

@@ -23,7 +23,7 @@ public sealed class StoppedRecoveryTests : IDisposable
             store.FlushOnce();
         }
 
-        var written = log.ReadAll(Offset.Zero).Select(b => b.Bytes).ToList();
+        var written = log.ReadAll(Offset.Zero).Select(b => Convert.ToHexString(b.Bytes)).ToList();
         await store.DisposeAsync();
 
         // The clock is read for each report.
@@ -41,7 +41,7 @@ public sealed class StoppedRecoveryTests : IDisposable
         Assert.DoesNotContain(new DirectoryInfo("/proc/self/fd").GetFiles(), f => f.LinkTarget?.StartsWith(_folder, StringComparison.Ordinal) == true);
 
         await using var again = Open(null, CancellationToken.None);
-        Assert.Equal(written, again.Find(Orders)!.ReadAll(Offset.Zero).Select(b => b.Bytes));
+        Assert.Equal(written, again.Find(Orders)!.ReadAll(Offset.Zero).Select(b => Convert.ToHexString(b.Bytes)));
     }
 
     private LogStore Open(RecoveryProgress? recovery, CancellationToken cancellation) => LogStore.Open(

@@ -88,6 +88,7 @@ public sealed class ProducersTests(TestBroker broker) : IClassFixture<TestBroker
     }
 
     [Fact]
+    [Trait("long", "sizes")]
     public async Task An_answer_that_is_full_of_producers_leaves_further_partitions_to_another_request()
     {
         await using var client = await broker.ConnectAsync();

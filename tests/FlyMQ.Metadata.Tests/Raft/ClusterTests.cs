@@ -121,6 +121,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait("long", "quorum")]
     public async Task A_snapshot_of_megabytes_travels_in_chunks_and_begins_again_when_one_is_lost()
     {
         await using var cluster = new TestCluster(options => options with { SnapshotEveryBytes = 1 << 20 });

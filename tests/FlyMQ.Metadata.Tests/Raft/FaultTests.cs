@@ -21,8 +21,9 @@ public sealed class FaultTests
     }
 
     [Fact]
+    [Trait("scaled", "quorum")]
     public Task Every_acknowledged_command_survives_a_loss_of_power_on_all_nodes() =>
-        RunAsync(seed: 1, [Fault.AllLosePower, Fault.AllLosePower, Fault.AllLosePower]);
+        RunAsync(seed: 1, [.. Enumerable.Repeat(Fault.AllLosePower, TestSize.Of(1, 3))]);
 
     [Theory, Trait("long", "quorum"), InlineData(1), InlineData(2), InlineData(3), InlineData(4)]
     public Task Mixed_faults_lose_no_command_and_no_read_is_stale(int seed) =>

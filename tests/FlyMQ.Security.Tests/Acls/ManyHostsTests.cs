@@ -47,6 +47,7 @@ public sealed class ManyHostsTests
 
     /// <summary>Each decision read all hosts. A Metadata request of a client without rights then held up others for minutes.</summary>
     [Fact]
+    [Trait("long", "sizes")]
     public async Task A_decision_does_not_read_the_rules_of_other_hosts()
     {
         var index = AclIndex.Compile([.. Enumerable.Range(0, 60_000).Select(i => Rule($"10.{i >> 8}.{i & 255}.0/24", AclOperation.Read, isDenied: i % 2 == 1))]);

@@ -9,12 +9,14 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace FlyMQ.Security.Tests.Bearer;
 
-public sealed class BearerTokensTests : IDisposable
+public sealed class BearerTokensTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
 
+    // Making a key takes longer than a test.
+    private static readonly RSA Key = RSA.Create(2048), Other = RSA.Create(2048), Later = RSA.Create(2048);
+
     private readonly FakeTimeProvider _time = new(Now);
-    private readonly RSA _key = RSA.Create(2048);
     private readonly BearerTokens _tokens;
     private readonly List<string> _failures = [];
     private string _keys;
@@ -22,7 +24,7 @@ public sealed class BearerTokensTests : IDisposable
 
     public BearerTokensTests()
     {
-        _keys = KeySet(("one", _key));
+        _keys = KeySet(("one", Key));
         _tokens = new BearerTokens(
             new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq" },
             _ =>
@@ -49,7 +51,7 @@ public sealed class BearerTokensTests : IDisposable
 
         return new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(new SecurityTokenDescriptor
         {
-            Claims = claims, AdditionalHeaderClaims = headers, SigningCredentials = new SigningCredentials(new RsaSecurityKey(key ?? _key) { KeyId = id }, SecurityAlgorithms.RsaSha256),
+            Claims = claims, AdditionalHeaderClaims = headers, SigningCredentials = new SigningCredentials(new RsaSecurityKey(key ?? Key) { KeyId = id }, SecurityAlgorithms.RsaSha256),
         });
     }
 
@@ -87,7 +89,7 @@ public sealed class BearerTokensTests : IDisposable
         Assert.Equal("anna", (await CheckAsync(tokens, IPAddress.Loopback, Token()).WaitAsync(TimeSpan.FromSeconds(15))).User);
 
         Assert.False(unknown.IsCompleted);
-        keys.SetResult(KeySet(("two", _key)));
+        keys.SetResult(KeySet(("two", Key)));
         Assert.Equal("anna", (await unknown).User);
     }
 
@@ -104,7 +106,7 @@ public sealed class BearerTokensTests : IDisposable
     [Fact]
     public async Task Every_other_token_is_refused()
     {
-        using var other = RSA.Create(2048);
+        var other = Other;
         Assert.Null(await UserOfAsync(Token(key: other)));
         Assert.Null(await UserOfAsync(Token(issuer: "https://other.test")));
         Assert.Null(await UserOfAsync(Token(audience: "other")));
@@ -122,7 +124,7 @@ public sealed class BearerTokensTests : IDisposable
         var body = Token().Split('.')[1];
         Assert.Null(await UserOfAsync($"{Part("""{"alg":"none"}""")}.{body}."));
         var forged = $"{Part("""{"alg":"HS256","kid":"one"}""")}.{body}";
-        Assert.Null(await UserOfAsync($"{forged}.{Base64UrlEncoder.Encode(HMACSHA256.HashData(_key.ExportSubjectPublicKeyInfo(), Encoding.ASCII.GetBytes(forged)))}"));
+        Assert.Null(await UserOfAsync($"{forged}.{Base64UrlEncoder.Encode(HMACSHA256.HashData(Key.ExportSubjectPublicKeyInfo(), Encoding.ASCII.GetBytes(forged)))}"));
     }
 
     /// <summary>The library throws another exception for a token of five parts. The client got no answer, and the log a stack trace.</summary>
@@ -136,9 +138,9 @@ public sealed class BearerTokensTests : IDisposable
     [Fact]
     public async Task New_keys_are_read_when_a_token_names_one_but_not_for_every_token()
     {
-        using var next = RSA.Create(2048);
+        var next = Other;
         Assert.Equal("anna", await UserOfAsync(Token()));
-        _keys = KeySet(("one", _key), ("two", next));
+        _keys = KeySet(("one", Key), ("two", next));
         Assert.Null(await UserOfAsync(Token(next, "two")));
         _time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal("anna", await UserOfAsync(Token(next, "two")));
@@ -147,7 +149,7 @@ public sealed class BearerTokensTests : IDisposable
 
         _keys = "";
         _time.Advance(TimeSpan.FromMinutes(9));
-        using var later = RSA.Create(2048);
+        var later = Later;
         Assert.Null(await UserOfAsync(Token(later, "three")));
         Assert.Equal(["no keys today"], _failures);
         Assert.Equal("anna", await UserOfAsync(Token()));
@@ -165,7 +167,7 @@ public sealed class BearerTokensTests : IDisposable
 
         _keys = "";
         Assert.Equal((false, true, ""), await LogInAsync(Token()));
-        _keys = KeySet(("one", _key));
+        _keys = KeySet(("one", Key));
         Assert.Equal((false, true, ""), await LogInAsync(Token()));
         _time.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal((true, false, ""), await LogInAsync(Token()));
@@ -175,7 +177,7 @@ public sealed class BearerTokensTests : IDisposable
     [Fact]
     public async Task A_refusal_names_its_cause()
     {
-        using var other = RSA.Create(2048);
+        var other = Other;
         (string Token, string Cause)[] cases =
         [
             (Token(audience: "account"), "Its audience is \"account\", and security.oauth.audience is \"flymq\"."),
@@ -223,7 +225,7 @@ public sealed class BearerTokensTests : IDisposable
     [InlineData("""{ "error": "temporarily_unavailable" }""")]
     public async Task While_the_issuer_gives_no_keys_the_old_ones_stay_and_a_token_with_a_new_one_may_try_again(string answer)
     {
-        using var next = RSA.Create(2048);
+        var next = Other;
         Assert.Equal("anna", await UserOfAsync(Token()));
         _keys = answer;
         _time.Advance(TimeSpan.FromSeconds(10));
@@ -260,8 +262,6 @@ public sealed class BearerTokensTests : IDisposable
         var options = new BearerOptions { Issuer = "https://issuer.test", Audience = "flymq", AllowBuiltInUsers = true };
         Assert.Equal(user, (await CheckAsync(new BearerTokens(options, _ => Task.FromResult(_keys), _failures.Add, _time), IPAddress.Loopback, Token(subject: user))).User);
     }
-
-    public void Dispose() => _key.Dispose();
 
     private sealed class Failures : IAuthenticationObserver
     {
