@@ -3,8 +3,7 @@
 #   ./test.sh                the suite of CI; installs the clients it needs (Debian packages, as root or with sudo; npm packages)
 #   ./test.sh long [PART]    the rest: tests with the trait "long", and those with "scaled" at their full size; "long list" prints the parts
 #   ./test.sh only PATTERN   the tests with PATTERN in their Namespace.Class.Method, long ones too
-#   ./test.sh fast           the inner loop: no real clients, no child processes, and no test from tests/slow-tests.txt
-#   ./test.sh times          the same with the slow tests, and writes that list
+#   ./test.sh fast           the inner loop: no real clients, no child processes, and no test that took 0.1 s when it was last timed
 #   ./test.sh clients        all of tests/FlyMQ.Compatibility, and writes docs/clients.md
 #   ./test.sh soak SECONDS [--cluster]   a load that knows what must come out, while one broker or three are killed and restarted; --help tells the rest
 # Logs and the time of each test stay in artifacts/tests/.
@@ -12,8 +11,8 @@ set -uo pipefail
 cd "$(dirname "$0")"
 mode=${1:-default} wanted=${2:-}
 case $mode:$# in
-  default:0 | long:[12] | only:2 | fast:1 | times:1 | clients:1 | soak:*) ;;
-  *) echo "usage: ./test.sh [long [PART] | only PATTERN | fast | times | clients | soak SECONDS]" >&2; exit 2 ;;
+  default:0 | long:[12] | only:2 | fast:1 | clients:1 | soak:*) ;;
+  *) echo "usage: ./test.sh [long [PART] | only PATTERN | fast | clients | soak SECONDS]" >&2; exit 2 ;;
 esac
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 if [ "$mode" = soak ]; then
@@ -36,12 +35,14 @@ may_match() {
 }
 no_match() { echo "No test has \"$wanted\" in its Namespace.Class.Method." >&2; exit 1; }
 
+# The largest projects come first, so that the small ones fill the end.
 # The real clients come last and have the machine to themselves, for they are told by what time does to them.
-projects=()
-for project in tests/*/*.csproj; do
-  name=$(basename "$project" .csproj)
-  [ "$name" != FlyMQ.Compatibility ] && source_lines "$name" '\[(Fact|Theory)' -q && projects+=("$name")
-done
+mapfile -t projects < <(
+  for project in tests/*/*.csproj; do
+    name=$(basename "$project" .csproj)
+    [ "$name" != FlyMQ.Compatibility ] && source_lines "$name" '\[(Fact|Theory)' -q && echo "$(source_lines "$name" . | wc -l) $name"
+  done | sort -rn | cut -d ' ' -f 2
+)
 projects+=(FlyMQ.Compatibility)
 # Keeps the projects for which the function $1 succeeds.
 keep() {
@@ -56,7 +57,7 @@ portable_projects=(FlyMQ.Storage.Tests FlyMQ.Security.Tests FlyMQ.Cli.Tests FlyM
 
 filters=(-trait- 'long=*') limit=40m
 case $mode in
-  fast | times) keep is_in_process; filters+=(-trait- needs=processes) ;;
+  fast) keep is_in_process; filters+=(-trait- needs=processes) ;;
   clients) projects=(FlyMQ.Compatibility) filters=() limit=90m; export FLYMQ_CLIENTS_TABLE="$PWD/docs/clients.md" ;;
   long)
     filters=(-trait "long=${wanted:-*}" -trait "scaled=${wanted:-*}") limit=90m
@@ -116,14 +117,14 @@ export PATH="$PWD/artifacts/tools:$PATH:$PWD/artifacts/stores/bin:$PWD/artifacts
 # No test lets AWS' SDK look for the credentials of the machine.
 export AWS_EC2_METADATA_DISABLED=true
 install() {
-  [[ $mode != fast && $mode != times ]] || return 0
+  [ "$mode" != fast ] || return 0
   if runs_project FlyMQ.Server.Tests || runs_project FlyMQ.Verification; then install_conda stores 'minio garage' minio-server garage; fi
   if runs_part tiering; then install_azurite; fi
   if runs_project FlyMQ.Server.Tests; then install_conda helm helm kubernetes-helm; fi
   if runs_part kubernetes; then
     install_conda kubernetes 'kubectl etcd kube-apiserver kube-controller-manager' kubernetes-client kubernetes-server etcd
   fi
-  if runs_project FlyMQ.Compatibility; then install_clients; install_tools
+  if runs_project FlyMQ.Compatibility; then install_clients; [ "$mode" = default ] || install_tools
   elif runs_project FlyMQ.Verification; then needs=("${fault_needs[@]}"); install_clients
   elif runs_part kubernetes; then needs=(curl:curl jq:jq ip:iproute2 openssl:openssl); install_clients; fi
 }
@@ -155,7 +156,12 @@ has_tests() {
 if [[ $mode == only || ($mode == long && $wanted != portable) ]]; then keep has_tests; fi
 [ ${#projects[@]} -gt 0 ] || no_match
 
-results=$(mktemp -d) logs=artifacts/tests/$mode slow=tests/slow-tests.txt
+# Most methods of these programs run only briefly. Optimizing each after 30 calls would cost more than it saves.
+[ "$mode" = long ] || export DOTNET_TC_CallCountThreshold=0x1000
+
+results=$(mktemp -d) logs=artifacts/tests/$mode timed=artifacts/tests/times.txt allowed=tests/slow-tests.txt
+left_out=''
+[[ $mode == fast && -e $timed ]] && left_out=$(LC_ALL=C awk '$1 >= 0.1 { print $2 }' $timed)
 rm -rf "$logs" && mkdir -p "$logs"
 trap 'rm -rf "$results"' EXIT
 # Tests kill thousands of processes, and .NET leaves three files behind for each. Some run as another user.
@@ -165,7 +171,7 @@ chmod 711 "$results" && mkdir -m 1777 "$TMPDIR"
 run() {
   local name=${2:-$1} options=("${filters[@]}") TIMEFORMAT='%0R s, of the processors %0U + %0S s'
   local log=$logs/$name.log
-  [ "$mode" = fast ] && for method in $(grep "^$name\." $slow); do options+=(-method- "$method"); done
+  for method in $left_out; do [[ $method != "$name".* ]] || options+=(-method- "$method"); done
   # A test that hangs is named in the log, and ends its project's run.
   { time timeout --foreground "$limit" "$(binary_of "$1")" -noColor -diagnostics -longRunning 300 -result-xml "$logs/$name.xml" "${options[@]}" > "$log" 2>&1; } 2> "$logs/$name.time"
   local status=$?
@@ -198,9 +204,9 @@ method_times() {
   grep -sahoE '<test [^>]*>' "$logs"/*.xml | sed -E 's/.* time="([^"]*)".* type="([^"]*)" method="([^"]*)".*/\2.\3 \1/' \
     | LC_ALL=C awk '{ took[$1] += $2 } END { for (method in took) printf "%.3f %s\n", took[method], method }' | LC_ALL=C sort -rn
 }
-slow_methods() {
-  echo "# Generated by ./test.sh times. These tests took $1 s or more, and only ./test.sh fast leaves them out."
-  LC_ALL=C awk -v limit="$1" '$1 >= limit { print $2 }' "$logs/times.txt" | LC_ALL=C sort
+# Prints the lines of the times in $1 that have over 0.5 % of their sum and are not allowed to. A share is the same on a slow machine.
+over_time() {
+  LC_ALL=C awk 'NR == FNR { sum += $1; next } $1 > sum / 200' "$1" "$1" | grep -vwFf <(grep '^FlyMQ' $allowed)
 }
 
 # Runs the project $1 in the portable mode, without long tests and those of Linux's own features. Further arguments choose tests.
@@ -223,8 +229,6 @@ began_tests=$SECONDS
 if [ "$mode:$wanted" != long:portable ]; then
   # Three at a time, because their tests wait for timers and disks half of the time. A pipeline ends whole on Ctrl-C.
   { run_untaken >&3 | run_untaken >&3 | run_untaken; } 3>&1
-  # These brokers live for seconds. Optimizing each method after 30 calls would cost more than it saves.
-  [ "$mode" != default ] || export DOTNET_TC_CallCountThreshold=0x1000
   is_in_process "${projects[-1]}" || run "${projects[-1]}"
 fi
 case $mode:$wanted in
@@ -249,13 +253,16 @@ if [ "$mode" = long ] && [ -z "$wanted" ]; then
   DOTNET_EnableAVX2=0 run FlyMQ.Records.Tests FlyMQ.Records.Tests-without-AVX2
 fi
 method_times > "$logs/times.txt"
+[[ $mode == default || ($mode == fast && -z $left_out) ]] && cp "$logs/times.txt" $timed
 if [ "$mode" = default ]; then
-  echo "== $built, and tested in $((SECONDS - began_tests)) s. The slowest methods, in seconds:"
-  head -n 10 "$logs/times.txt" | sed 's/^/    /'
+  echo "== $built, and tested in $((SECONDS - began_tests)) s"
+  if over=$(over_time "$logs/times.txt"); then
+    echo "== Over their time, in seconds. Make them cheaper, give them to ./test.sh long, or name them in $allowed:"
+    echo "    ${over//$'\n'/$'\n    '}"
+  fi
+  echo "Left out: what ./test.sh long runs. The time of each test is in $logs/times.txt."
 fi
-[ "$mode" = times ] && [ ! -e "$results/failed" ] && slow_methods 0.1 > $slow
-[ "$mode" = default ] && echo "Left out: what ./test.sh long runs. The time of each test is in $logs/times.txt."
-[ "$mode" = fast ] && echo "Left out: long tests, real clients, child processes, and the $(grep -vc '^#' $slow) test methods in $slow."
+[ "$mode" = fast ] && echo "Left out: long tests, real clients, child processes, and $(wc -w <<< "$left_out") test methods that are slow by $timed."
 
 # A verifying load that fails leaves its nodes' data and logs in the temporary folder, which ends with this script.
 for evidence in "$TMPDIR"/flymq-verify-*; do
