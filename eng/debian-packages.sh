@@ -16,6 +16,8 @@ if [ "$(id -u)" -ne 0 ]; then
   root=(sudo -n)
 fi
 
+# The linters and the tests install at the same time in CI, and apt refuses a second caller.
+exec 9< "$0" && flock 9
 echo "Installing ${missing[*]}"
 # Debian starts a service with its package. The tests start a Prometheus of their own, and none stays behind.
 policy=/usr/sbin/policy-rc.d
