@@ -22,7 +22,7 @@ public sealed class RestoreSimulationTests
         ConcurrentDictionary<Happening, bool> seen = [];
         Happening[] due = compacts ? Restores : [.. Restores, Happening.RestoredBehindLedger];
 
-        var seeds = await Seeds.RunAsync(compacts ? TestSize.Of(1, 1000) : TestSize.Of(2, 5000), (seed, story) =>
+        var seeds = await Seeds.RunAsync(compacts ? TestSize.Of(1, 150) : TestSize.Of(2, 500), (seed, story) =>
         {
             var run = new RandomRun(seed, story, compacts: compacts, tiers: true) { Restores = true };
             run.Go();

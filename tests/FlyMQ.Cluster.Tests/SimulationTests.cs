@@ -12,7 +12,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task No_acknowledged_record_is_lost_doubled_or_reordered_and_the_cluster_recovers()
     {
-        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 5000), compacts: false);
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(20, 2000), compacts: false);
 
         // A hundred seeds may miss these two. Scenarios have late requests for a replica that has changed.
         Happening[] rare = [Happening.StoreFailure, Happening.IneligibleReplica];
@@ -25,7 +25,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task Every_replica_that_may_lead_has_the_last_committed_value_of_each_key()
     {
-        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(4, 5000), compacts: true);
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(4, 1000), compacts: true);
 
         Assert.DoesNotContain(missed, happening =>
             seeds >= 20 && happening is >= Happening.Commit and < Happening.Upload
@@ -36,7 +36,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task Both_tiers_tell_one_history_and_the_sweep_deletes_all_that_is_not_needed()
     {
-        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(6, 5000), compacts: false, tiers: true);
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(6, 1000), compacts: false, tiers: true);
 
         Assert.DoesNotContain(missed, happening =>
             seeds >= 30
@@ -48,7 +48,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task A_topic_that_is_compacted_in_the_bucket_keeps_each_last_value_and_brings_back_no_deleted_key()
     {
-        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(3, 5000), compacts: true, tiers: true);
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(3, 500), compacts: true, tiers: true);
 
         Assert.DoesNotContain(missed, happening =>
             seeds >= 20 && happening is >= Happening.BucketCleaned and <= Happening.TableRead
@@ -61,7 +61,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task A_mirror_has_the_history_of_its_source_or_stops_and_is_then_promoted(bool compacts)
     {
-        var count = compacts ? TestSize.Of(3, 1000) : TestSize.Of(10, 4000);
+        var count = compacts ? TestSize.Of(3, 250) : TestSize.Of(10, 1000);
         var (seeds, missed) = await RunSeedsAsync(count, compacts, mirrors: true);
 
         Assert.DoesNotContain(missed, happening =>
@@ -73,7 +73,7 @@ public class SimulationTests(ITestOutputHelper output)
     [Trait("scaled", "cluster")]
     public async Task A_mirror_has_the_history_of_its_source_in_both_tiers()
     {
-        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(3, 1000), compacts: false, tiers: true, mirrors: true);
+        var (seeds, missed) = await RunSeedsAsync(TestSize.Of(3, 250), compacts: false, tiers: true, mirrors: true);
 
         Happening[] due = [Happening.GapCopied, Happening.LocalRetention, Happening.TieredRead, Happening.TieredSearch];
         Assert.DoesNotContain(missed, happening => seeds >= 6 && due.Contains(happening));

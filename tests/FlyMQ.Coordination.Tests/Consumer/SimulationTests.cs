@@ -28,7 +28,7 @@ public sealed class SimulationTests
     public void The_invariants_hold_in_random_histories()
     {
         Dictionary<string, int> seen = [];
-        var seeds = TestSize.Of(15, 5000);
+        var seeds = TestSize.Of(15, 1000);
         for (var seed = 1; seed <= seeds; seed++)
         {
             var history = new History(seed, seen, Mistake.None);

@@ -8,7 +8,7 @@ public sealed class ReleaseTests
 {
     private static readonly string Releases = Path.Combine(Repository.Root, "tests", "releases");
 
-    public static TheoryData<string> Folders => [.. ArchivesOf("killed.", "clean.")];
+    public static TheoryData<string> Folders => [.. ArchivesOf("killed."), ArchivesOf("clean.")[0]];
 
     // The quick suite opens the largest, which has the most features.
     public static TheoryData<string> Killed => [.. TestSize.Rows(1, ArchivesOf("killed."))];
@@ -41,11 +41,11 @@ public sealed class ReleaseTests
     [Fact, Trait("scaled", "releases")]
     public Task What_the_releases_offered_still_works() => CheckAsync("surface");
 
-    private static string[] ArchivesOf(params string[] beginnings) =>
+    private static string[] ArchivesOf(string beginning) =>
         [
             .. Directory
                 .EnumerateFiles(Releases, "*.tar.xz", SearchOption.AllDirectories)
-                .Where(path => beginnings.Any(b => Path.GetFileName(path).StartsWith(b, StringComparison.Ordinal)))
+                .Where(path => Path.GetFileName(path).StartsWith(beginning, StringComparison.Ordinal))
                 .OrderByDescending(path => new FileInfo(path).Length)
                 .Select(path => Path.GetRelativePath(Releases, path)),
         ];

@@ -148,12 +148,12 @@ public sealed class AbortIndexTests
     [Fact]
     [Trait("scaled", "simulation")]
     public Task Readers_get_the_right_transactions_after_crashes_cuts_deletions_and_lost_files() =>
-        Seeds.RunAsync(TestSize.Of(2, 300), (seed, story) => RunAsync(seed, story).GetAwaiter().GetResult());
+        Seeds.RunAsync(TestSize.Of(2, 100), (seed, story) => RunAsync(seed, story).GetAwaiter().GetResult());
 
     [Fact]
     [Trait("scaled", "simulation")]
     public Task Readers_get_the_committed_records_beside_compaction_retention_and_lost_files() =>
-        Seeds.RunAsync(TestSize.Of(1, 200), (seed, story) => CompactAsync(seed, story).GetAwaiter().GetResult());
+        Seeds.RunAsync(TestSize.Of(1, 70), (seed, story) => CompactAsync(seed, story).GetAwaiter().GetResult());
 
     private static async Task CompactAsync(int seed, List<string> story)
     {

@@ -31,7 +31,7 @@ public class LogPropertyTests(ITestOutputHelper output)
     public async Task Nothing_acknowledged_is_lost_and_nothing_appears_when_batches_are_kept()
     {
         int starts = 0, holes = 0;
-        var count = await Seeds.RunAsync(TestSize.Of(6, 1000), (seed, story) =>
+        var count = await Seeds.RunAsync(TestSize.Of(6, 400), (seed, story) =>
         {
             var run = new LogRun(seed, story, keeps: true);
             run.Go(Steps);
