@@ -21,7 +21,9 @@ public sealed class LostKeptTests : KeptStoreTests
         select (lostFile, after, isShortened);
 
     public static TheoryData<int, string, bool> Losses =>
-        new(TestSize.Rows(3, [.. new[] { (0, "stop", false), (2, "crash", true), (5, "run", false) }.Union(AllLosses)]));
+        new(
+            TestSize.Rows(3, [.. new[] { (0, "stop", false), (2, "crash", true), (5, "run", false) }.Union(AllLosses)])
+        );
 
     [Theory, MemberData(nameof(Losses)), Trait("scaled", "faults")]
     public async Task A_log_goes_on_once_the_records_up_to_its_last_lost_batch_are_given_up(

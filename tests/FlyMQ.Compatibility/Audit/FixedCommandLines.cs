@@ -154,9 +154,7 @@ public sealed class FixedCommandLines
     [Fact]
     public void The_example_for_Filebeat_reads_the_trail()
     {
-        var example = File.ReadAllText(
-            Path.Combine(Repository.Root, "examples/filebeat/filebeat-flymq.yml")
-        );
+        var example = File.ReadAllText(Path.Combine(Repository.Root, "examples/filebeat/filebeat-flymq.yml"));
         Assert.Contains($"- {Trail}\n", example, StringComparison.Ordinal);
         // By default Filebeat ignores a file below 1 KiB, and a quiet day's trail is smaller.
         Assert.Contains("    prospector.scanner.fingerprint.length: 64\n", example, StringComparison.Ordinal);

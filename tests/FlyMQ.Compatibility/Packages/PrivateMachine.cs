@@ -60,13 +60,7 @@ internal static class PrivateMachine
 
             var run = await ProgramRun.OfAsync(
                 "bash",
-                [
-                    Path.Combine(
-                        Repository.Root,
-                        "tests/FlyMQ.Compatibility/Helpers/packages/machine.sh"
-                    ),
-                    script,
-                ],
+                [Path.Combine(Repository.Root, "tests/FlyMQ.Compatibility/Helpers/packages/machine.sh"), script],
                 limit: TimeSpan.FromMinutes(20),
                 folder: folder.FullName,
                 environment: new Dictionary<string, string>

@@ -51,7 +51,9 @@ public sealed class SimulationTests
             "commit None",
             "commit StaleMemberEpoch",
         ];
-        Assert.All(wanted, what => Assert.True(seeds < TellingSeeds || seen.GetValueOrDefault(what) >= 10, $"Too few of: {what}"));
+        Assert.All(wanted, what =>
+            Assert.True(seeds < TellingSeeds || seen.GetValueOrDefault(what) >= 10, $"Too few of: {what}")
+        );
     }
 
     [Theory]
