@@ -12,7 +12,7 @@ public sealed class CompactionPropertyTests(ITestOutputHelper output)
     public async Task A_cleaned_log_agrees_with_a_map_of_its_keys(bool keeps)
     {
         var (passes, crashes, swaps, keptBytes) = (0, 0, 0, 0L);
-        var count = await Seeds.RunAsync(TestSize.Of(6, 400), (seed, story) =>
+        var count = await Seeds.RunAsync(TestSize.Of(6, 1000), (seed, story) =>
         {
             var run = new CompactionRun(seed, story, keeps);
             run.Go(Steps);
