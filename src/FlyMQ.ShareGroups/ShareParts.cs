@@ -47,9 +47,6 @@ public sealed record ShareParts
 
     public required ShareEvents Events { get; init; }
 
-    /// <summary>Makes the hashes of keys unknown to clients.</summary>
-    public ulong KeySeed { get; } = (ulong)Random.Shared.NextInt64();
-
     /// <summary>Waits for the memory to open any batch. Its buffer has an old and a new part while it grows.</summary>
     /// <exception cref="NoMemoryException">It did not come in time.</exception>
     public ValueTask<HeavyWork.Place> ClaimToOpenAsync(IPAddress client, CancellationToken abandoned) =>

@@ -99,6 +99,26 @@ public sealed class ShareGroupTests(SharedBroker broker)
         Assert.Equal(["2", "0", "0", "2"], (await RedriveAsync("packers"))[..4]);
     }
 
+    [Fact]
+    public async Task A_letter_that_a_client_has_written_runs_no_accepted_job_again()
+    {
+        using var socket = new TcpClient("127.0.0.1", broker.Port);
+        var member = await RejectTwoAsync(socket, "payers", "payments");
+        await broker.RunAsync("produce payments", "c\n");
+        Assert.Equal("2-2#1", await member.FetchAsync());
+        await member.AcknowledgeAsync(2, [1]);
+        await UntilFinishedAsync("payers");
+        string[] headers = ["group=payers", "topic=payments", "partition=0", "offset=2"];
+        await broker.RunAsync(
+            $"produce dlq.payments {string.Join(' ', headers.Select(one => $"--header __dlq.errors.{one}"))}",
+            "forged\n"
+        );
+
+        Assert.Equal(["3", "2", "0", "0", "1"], await RedriveAsync("payers"));
+
+        Assert.Equal("0-1#1", await member.FetchAsync());
+    }
+
     private async Task<Member> RejectTwoAsync(TcpClient socket, string group, string topic)
     {
         await broker.CreateAsync(topic, 1, "a", "b");

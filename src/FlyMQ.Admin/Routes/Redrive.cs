@@ -37,7 +37,15 @@ internal static class Redrive
         var (letters, rest) = await ReadAsync(call, topic, id, ranges);
         var positions = await ShareOffsets.StartsAsync(call, id);
         var byPartition = letters.GroupBy(letter => (letter.Source.Topic, letter.Source.Partition)).ToList();
-        foreach (var name in byPartition.Select(some => some.Key.Topic).Distinct())
+
+        // Clients can write letters too. One that names a topic of others must not stop the redrive.
+        foreach (
+            var name in byPartition
+                .Select(some => some.Key)
+                .Where(positions.ContainsKey)
+                .Select(key => key.Topic)
+                .Distinct()
+        )
         {
             call.Require(AclOperation.Read, Resource.Topic(name));
         }

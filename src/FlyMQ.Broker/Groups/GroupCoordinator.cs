@@ -33,7 +33,7 @@ public sealed record CoordinatorOptions
     public long OffsetMemoryBytes { get; init; } = 1L << 30;
 
     /// <summary>The memory for the unfinished records of share groups, in the partitions that this node leads.</summary>
-    public long ShareWindowBytes => OffsetMemoryBytes / 4;
+    public long ShareWindowBytes => OffsetMemoryBytes;
 
     public TransactionOptions Transactions { get; init; } = new();
 

@@ -46,6 +46,7 @@ internal sealed class ShareCopy(ClusterImage image, MirrorImage mirror, IReadOnl
         var next = Math.Min(share.NextOffset, led.Copied);
         var letters = new ShareHeadValue
         {
+            UnlistedBelow = jobs.Head.UnlistedBelow,
             UsedLetters =
             [
                 .. from used in jobs.Head.UsedLetters

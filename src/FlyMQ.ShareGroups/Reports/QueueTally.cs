@@ -26,6 +26,7 @@ internal sealed class QueueTally(
     /// <summary>Counts the hot pages. The result counts the others, and needs the window no more.</summary>
     public Func<QueueContent> Begin(ShareWindow window)
     {
+        _blockingKey = BlockedKeyOf(window);
         foreach (var page in window.Pages)
         {
             foreach (ref readonly var record in page.Records)
@@ -52,13 +53,34 @@ internal sealed class QueueTally(
         };
     }
 
-    /// <remarks>Locks and keys are not stored, so no record is in flight or blocked.</remarks>
+    /// <remarks>Locks and the keys of hot records are not stored, so none of those is in flight or blocked.</remarks>
     public QueueContent Of(ShareState stored, ShareRules rules)
     {
         // The jobs that retention has taken since the last store are dead, at a time that is not known.
         var window = new ShareWindow(stored, new ShareLog(place.LogStart, long.MaxValue), rules, new ShareCounters());
         window.SkipDeleted(place.LogStart, default);
         return Begin(window)();
+    }
+
+    /// <summary>The first key whose jobs wait for an earlier one; 0 without any.</summary>
+    private static ulong BlockedKeyOf(ShareWindow window)
+    {
+        foreach (var page in window.Pages)
+        {
+            foreach (ref readonly var record in page.Records)
+            {
+                if (
+                    record.State != RecordState.Finished
+                    && record.Has(RecordMarks.HasSuccessor)
+                    && !record.Has(RecordMarks.Blocked)
+                )
+                {
+                    return record.KeyHash;
+                }
+            }
+        }
+
+        return window.ColdPages.Select(page => page.Figures().BlockedKey).FirstOrDefault(key => key != 0);
     }
 
     private JobState StateOf(in WindowRecord record) =>
@@ -83,6 +105,8 @@ internal sealed class QueueTally(
                 Offset = run.First,
                 Deliveries = run.Deliveries,
                 DueMs = run.TimeMs,
+                KeyHash = run.KeyHash,
+                Marks = run.IsBlocked ? RecordMarks.Blocked : RecordMarks.None,
             };
             for (; !run.IsDead && record.Offset < run.End; record.Offset++)
             {
@@ -105,14 +129,10 @@ internal sealed class QueueTally(
             AddTo(ref CollectionsMarshal.GetValueRefOrAddDefault(_holders, record.Holder, out _), record);
         }
 
-        if (_blocking.First is null && record.Has(RecordMarks.HasSuccessor) && !record.Has(RecordMarks.Blocked))
+        if (_blockingKey != 0 && record.KeyHash == _blockingKey)
         {
-            _blockingKey = record.KeyHash;
-            _blocking.First = JobOf(record);
-        }
-        else if (state == JobState.Blocked && record.KeyHash == _blockingKey)
-        {
-            _blocking.Count++;
+            _blocking.First ??= record.Has(RecordMarks.Blocked) ? null : JobOf(record);
+            _blocking.Count += state == JobState.Blocked ? 1 : 0;
         }
 
         if (_listed.Count < _listLimit && record.Offset >= place.ListFrom && (question.State ?? state) == state)

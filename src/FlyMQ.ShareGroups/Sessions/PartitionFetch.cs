@@ -69,7 +69,7 @@ internal sealed class PartitionFetch(SessionPartition asked)
 
             share.BytesPerRecord = (int)(read.Bytes / (read.NextOffset - read.Batches[0].First)) + 1;
             return step.IsInspection
-                ? Inspect(step, read, hasClaim ? parts.Work.OpenedBytes : ShareRead.UnclaimedBytes, parts.KeySeed)
+                ? Inspect(step, read, hasClaim ? parts.Work.OpenedBytes : ShareRead.UnclaimedBytes)
                 : (demand.Taken == 0 || read.Bytes <= roomBytes) && Acquire(step, read, demand);
         }
         catch (Exception e) when (e is IOException or CorruptRecordException)
@@ -98,7 +98,7 @@ internal sealed class PartitionFetch(SessionPartition asked)
         (Acquired, Batches, NextOffset) = (null, null, 0);
     }
 
-    private bool Inspect(ShareStep step, ShareRead read, int maxOpenedBytes, ulong keySeed)
+    private bool Inspect(ShareStep step, ShareRead read, int maxOpenedBytes)
     {
         var share = Share!;
         if (step.MaySkim)
@@ -112,7 +112,7 @@ internal sealed class PartitionFetch(SessionPartition asked)
         }
 
         List<RecordFacts> facts = [];
-        var until = read.Inspect(step.Offset, keySeed, maxOpenedBytes, facts);
+        var until = read.Inspect(step.Offset, maxOpenedBytes, facts);
         NeedsClaim = until == step.Offset;
         share.Change(window =>
             window.Inspect(step.Offset, until, read.Batches, CollectionsMarshal.AsSpan(facts), share.Now())

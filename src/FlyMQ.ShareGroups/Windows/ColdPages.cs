@@ -5,8 +5,8 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.ShareGroups.Windows;
 
 /// <summary>
-/// The jobs of a window that need no attention now, packed as they are stored: dead ones, and those that are not due.
-/// Whoever changes them calls <see cref="Flush"/> when done.
+/// The jobs of a window that need no attention now, packed as they are stored: dead ones, and those that wait for
+/// their time or their key. Whoever changes them calls <see cref="Flush"/> when done.
 /// </summary>
 /// <remarks>
 /// A store may be cut short after any page, and a job that moves must then be in one page at least. So a store writes
@@ -18,6 +18,12 @@ public sealed class ColdPages(long stateEpoch)
     /// <summary>About the memory of a page without its runs, with its places in the tables.</summary>
     private const int OwnBytes = 300;
 
+    /// <summary>A load has all pages in one message between nodes, which may have 132 MiB.</summary>
+    private const int MostWaitingBytes = 96 << 20;
+
+    /// <summary>So many jobs of a key are unblocked at a time, because each waking packs their page anew.</summary>
+    private const int MostUnblocked = 16;
+
     private readonly SortedDictionary<long, SharePageValue> _pages = new(
         Comparer<long>.Create(static (x, y) => y.CompareTo(x))
     );
@@ -26,16 +32,24 @@ public sealed class ColdPages(long stateEpoch)
     private readonly HashSet<long> _stale = new(SeededComparer<long>.Instance);
     private readonly Dictionary<long, ColdRun> _woken = new(SeededComparer<long>.Instance),
         _wokenInStore = new(SeededComparer<long>.Instance);
+    private readonly List<ulong> _freeKeys = [];
+
+    /// <summary>Null without order by key, and until <see cref="Follow"/>.</summary>
+    private ColdKeys? _keys;
     private long[] _storing = [];
-    private long _maxDelayMs;
+    private long _maxDelayMs,
+        _waitingBytes;
     private bool _hasChanged;
 
     /// <summary>The pages in the order of their offsets. A change replaces a page, so a reader may keep them.</summary>
     public IEnumerable<SharePageValue> Pages => _pages.Values;
 
     /// <summary>The memory of the pages that have jobs to deliver. Dead jobs must not keep a window from reading.</summary>
-    public long WaitingBytes { get; private set; }
+    public long Bytes => _waitingBytes + (_keys?.Bytes ?? 0);
 
+    public bool IsFull => _waitingBytes > MostWaitingBytes;
+
+    /// <summary>Of the jobs that are not blocked.</summary>
     public long FirstDueMs => _due.First;
 
     /// <summary>The lowest offset of any job, as of the last <see cref="Flush"/>.</summary>
@@ -54,7 +68,7 @@ public sealed class ColdPages(long stateEpoch)
         FindFirstOffset();
         ForgetOtherDelays();
         Rewrite(page => page.Figures().End > nextOffset, run => run.Within(0, nextOffset));
-        RunsAt(hot).ForEach(run => Remove(run.First));
+        _edits.AddRange(RunsAt(hot).Select(job => job with { Count = 0 }));
     }
 
     /// <summary>Takes in the group's settings. They shorten a back-off that was set by a wrong clock, too.</summary>
@@ -62,6 +76,15 @@ public sealed class ColdPages(long stateEpoch)
     {
         _maxDelayMs = rules.MaxDelayMs;
         ForgetOtherDelays();
+        if (!rules.OrdersByKey)
+        {
+            Rewrite(HasBlocked, run => run with { IsBlocked = false });
+        }
+        else if (_keys is null)
+        {
+            IndexKeys();
+        }
+
         Rewrite(
             page => page.Figures().LastBackoffMs > rules.LatestBackoffAt(now),
             run =>
@@ -75,16 +98,30 @@ public sealed class ColdPages(long stateEpoch)
     }
 
     /// <summary>Adds or replaces a job. One offset may change once between two flushes.</summary>
-    /// <param name="job">A run of one.</param>
+    /// <param name="job">A run of one. It replaces none that has a key.</param>
     public void Put(ColdRun job)
     {
         _edits.Add(job);
+        AddKeys(job);
         _woken.Remove(job.First);
         _wokenInStore.Remove(job.First);
     }
 
-    /// <inheritdoc cref="Put" path="/summary"/>
-    public void Remove(long offset) => _edits.Add(default(ColdRun) with { First = offset });
+    /// <summary>True if a job of a key lies below an offset.</summary>
+    public bool HasEarlier(ulong keyHash, long offset) =>
+        _keys is not null && _keys.FirstOf(keyHash, stackalloc long[1]) is [var first] && first < offset;
+
+    /// <summary>Lets the first jobs of a key wake, which no hot record holds up any more. One that wakes too soon is blocked again.</summary>
+    public void Unblock(ulong keyHash)
+    {
+        if (HasEarlier(keyHash, long.MaxValue))
+        {
+            _freeKeys.Add(keyHash);
+        }
+    }
+
+    /// <summary>Takes in that the hot records have left their keys' queues. <see cref="Follow"/> has to come next.</summary>
+    public void ForgetKeys() => _keys = null;
 
     /// <summary>The jobs at those of some offsets that have one, as runs of one.</summary>
     public List<ColdRun> RunsAt(IEnumerable<long> offsets)
@@ -110,7 +147,7 @@ public sealed class ColdPages(long stateEpoch)
         return found;
     }
 
-    /// <summary>Replaces each run of some pages, in order. One without jobs is removed.</summary>
+    /// <summary>Replaces each run of some pages, in order. A run may lose jobs, and keeps its key.</summary>
     public void Rewrite(Func<SharePageValue, bool> isWanted, Func<ColdRun, ColdRun> change)
     {
         ApplyEdits();
@@ -118,7 +155,18 @@ public sealed class ColdPages(long stateEpoch)
         {
             var before = ColdRuns.Unpack(page.Cold);
             List<ColdRun> after = [];
-            before.ForEach(run => ColdRuns.Append(after, change(run)));
+            foreach (var run in before)
+            {
+                var changed = change(run);
+                ColdRuns.Append(after, changed);
+                if (changed.Count < run.Count)
+                {
+                    RemoveKeys(run);
+                    AddKeys(changed);
+                    Unblock(run.KeyHash);
+                }
+            }
+
             if (page.MaxDelayMs != _maxDelayMs || !after.SequenceEqual(before))
             {
                 Replace(page.Number, after);
@@ -135,7 +183,7 @@ public sealed class ColdPages(long stateEpoch)
         var number = -_due.All.First().Page;
         var runs = RunsOf(number);
         List<ColdRun> woken = [];
-        foreach (var run in runs.Where(run => !run.IsDead).OrderBy(run => run.TimeMs))
+        foreach (var run in runs.Where(run => !run.IsDead && !run.IsBlocked).OrderBy(run => run.TimeMs))
         {
             var wanted = (run.TimeMs <= unixMs ? most : Math.Min(least, most)) - woken.Count;
             if (wanted <= 0)
@@ -151,6 +199,7 @@ public sealed class ColdPages(long stateEpoch)
 
         ColdRun[] removals = [.. woken.Select(job => job with { Count = 0 }).OrderBy(job => job.First)];
         Replace(number, ColdRuns.Merge(runs, removals));
+        woken.ForEach(RemoveKeys);
         return woken;
     }
 
@@ -158,6 +207,7 @@ public sealed class ColdPages(long stateEpoch)
     public bool Flush()
     {
         ApplyEdits();
+        UnblockFreeKeys();
         if (!_hasChanged)
         {
             return false;
@@ -222,6 +272,82 @@ public sealed class ColdPages(long stateEpoch)
     private static long WaitingBytesOf(SharePageValue? page) =>
         page?.Figures().Waiting > 0 ? OwnBytes + page.Cold.Length : 0;
 
+    private static bool HasBlocked(SharePageValue page) => page.Figures().BlockedKey != 0;
+
+    /// <summary>Makes the index of keys. The hot records that have held those up may be finished by now.</summary>
+    private void IndexKeys()
+    {
+        ApplyEdits();
+        _keys = new ColdKeys();
+        foreach (var page in _pages.Values.Where(page => page.Figures().Waiting > 0))
+        {
+            foreach (var run in ColdRuns.Unpack(page.Cold))
+            {
+                if (run.IsBlocked && !HasEarlier(run.KeyHash, run.First))
+                {
+                    _freeKeys.Add(run.KeyHash);
+                }
+
+                AddKeys(run);
+            }
+        }
+    }
+
+    private void AddKeys(ColdRun run)
+    {
+        for (var offset = run.First; run.KeyHash != 0 && offset < run.End; offset++)
+        {
+            _keys?.Add(run.KeyHash, offset);
+        }
+    }
+
+    private void RemoveKeys(ColdRun run)
+    {
+        for (var offset = run.First; run.KeyHash != 0 && offset < run.End; offset++)
+        {
+            _keys?.Remove(run.KeyHash, offset);
+        }
+    }
+
+    /// <summary>That needs no store, because a load unblocks the first jobs of each key.</summary>
+    private void UnblockFreeKeys()
+    {
+        if (_freeKeys.Count == 0)
+        {
+            return;
+        }
+
+        List<long> firsts = [];
+        Span<long> buffer = stackalloc long[MostUnblocked];
+        foreach (var keyHash in _keys is null ? [] : _freeKeys)
+        {
+            foreach (var offset in _keys!.FirstOf(keyHash, buffer))
+            {
+                if (!HasBlocked(_pages[SharePageValue.ColdNumberOf(offset)]))
+                {
+                    break;
+                }
+
+                firsts.Add(offset);
+            }
+        }
+
+        // A job that waits for its time holds up the later ones.
+        var free = RunsAt(firsts)
+            .GroupBy(job => job.KeyHash, SeededComparer<ulong>.Instance)
+            .SelectMany(jobs => jobs.TakeWhile(job => job.IsBlocked));
+        foreach (var jobs in free.OrderBy(job => job.First).GroupBy(job => SharePageValue.ColdNumberOf(job.First)))
+        {
+            Replace(
+                jobs.Key,
+                ColdRuns.Merge(RunsOf(jobs.Key), [.. jobs.Select(job => job with { IsBlocked = false })])
+            );
+        }
+
+        _freeKeys.Clear();
+        _freeKeys.Capacity = Math.Min(_freeKeys.Capacity, 16);
+    }
+
     /// <summary>Has the headers read again whose due times were found under another maximum.</summary>
     private void ForgetOtherDelays() =>
         Rewrite(
@@ -273,13 +399,13 @@ public sealed class ColdPages(long stateEpoch)
             _pages.Add(number, page);
         }
 
-        WaitingBytes += WaitingBytesOf(page) - WaitingBytesOf(before);
+        _waitingBytes += WaitingBytesOf(page) - WaitingBytesOf(before);
 
         // Of pages that are due at one time, that with the lowest offsets comes first.
         _due.Move(
             -number,
-            before?.Figures().FirstDueMs ?? ColdFigures.Never,
-            page?.Figures().FirstDueMs ?? ColdFigures.Never
+            before?.Figures().FirstWakeMs ?? ColdFigures.Never,
+            page?.Figures().FirstWakeMs ?? ColdFigures.Never
         );
     }
 

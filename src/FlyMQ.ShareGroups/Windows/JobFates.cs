@@ -45,40 +45,24 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
     public void Learn(ref WindowRecord record, in RecordFacts facts, ShareTime now, bool isNew)
     {
         record.Marks &= ~RecordMarks.Unread;
-        if (Rules.OrdersByKey && facts.KeyHash is { } keyHash && (Rules.CanBury || record.State != RecordState.Dying))
-        {
-            state.Keys.Enqueue(ref record, keyHash);
-        }
+        var isKeyed =
+            Rules.OrdersByKey && facts.KeyHash is not null && (Rules.CanBury || record.State != RecordState.Dying);
+        record.KeyHash = isKeyed ? Math.Max(1, facts.KeyHash!.Value) : record.KeyHash;
+        LearnTimes(ref record, facts, now, isNew);
 
-        // A timestamp is the producer's word, so the sums must not overflow.
-        var bornMs = facts.TimestampMs < 0 ? now.UnixMs : Math.Min(facts.TimestampMs, long.MaxValue / 4);
-        var dueMs = Rules.DueMsOf(bornMs, facts.DeliverAtMs);
-        var expires = Rules.TtlMs > 0 && facts.TimestampMs >= 0 && !record.Has(RecordMarks.Redriven);
-        record.ExpiresMs = expires ? Math.Max(bornMs, dueMs) + Rules.TtlMs : 0;
-        if (record.State != RecordState.Waiting || TryGiveUp(ref record, now) || !record.HeedsHeader)
+        var mayCool = record.State == RecordState.Waiting && Rules.HasColdPages;
+        var isLate = mayCool && !record.Has(RecordMarks.Woken) && IsFarOff(record.DueMs, now);
+        if (isLate || (mayCool && isKeyed && WaitsCold(record, now)))
         {
-            return;
-        }
-
-        // Such a job must not run early, and its time is not known.
-        if (facts.DeliverAtMs == RecordFacts.Unopened || (facts.DeliverAtMs < 0 && Rules.HonoursDelays))
-        {
-            var death = facts.DeliverAtMs == RecordFacts.Unopened ? Death.UnreadableBatch : Death.UnreadableDelay;
-            if (Rules.ListsDead)
+            Cool(ref record, isBlocked: !isLate);
+            if (!isNew)
             {
-                Kill(ref record, death, now);
-                return;
+                state.Changes.NoteChange(ref record);
             }
-
-            counters.Add(EventOf(death));
         }
-
-        counters.Add(ShareEvent.DelayCut, isNew && Rules.HonoursDelays && dueMs < facts.DeliverAtMs ? 1 : 0);
-        var heldMs = dueMs > Math.Min(bornMs, now.UnixMs) ? dueMs : 0;
-        MoveDueTime(ref record, heldMs, isAhead: heldMs > now.UnixMs);
-        if (!record.Has(RecordMarks.Woken) && TryCool(ref record, now) && !isNew)
+        else if (isKeyed)
         {
-            state.Changes.NoteChange(ref record);
+            state.Keys.Enqueue(ref record);
         }
     }
 
@@ -109,7 +93,12 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
         if (backsOff && Rules.BackoffAfter(record.Deliveries) is > 0 and var waitMs)
         {
             Delay(ref record, now.UnixMs + now.DoubtMs + waitMs);
-            TryCool(ref record, now);
+            var isKeyUnknown = Rules.OrdersByKey && record.Has(RecordMarks.Unread);
+            if (Rules.HasColdPages && !isKeyUnknown && IsFarOff(record.DueMs, now))
+            {
+                Cool(ref record, isBlocked: false);
+                CoolSuccessors(ref record);
+            }
         }
     }
 
@@ -183,6 +172,11 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
     {
         record.State = RecordState.Finished;
         state.Changes.NoteChange(ref record);
+        if (record.KeyHash != 0 && !record.Has(RecordMarks.Keyed))
+        {
+            // It has woken, and never reached its key's queue.
+            state.Cold.Unblock(record.KeyHash);
+        }
     }
 
     /// <summary>Puts a job that has left its cold page into a hot one. It can be delivered once that is stored.</summary>
@@ -194,6 +188,7 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
         record.State = RecordState.Waiting;
         record.Death = Death.None;
         record.Deliveries = job.Deliveries;
+        record.KeyHash = record.Has(RecordMarks.Keyed) ? record.KeyHash : job.KeyHash;
         record.Marks &= ~(RecordMarks.Redriven | RecordMarks.Woken | RecordMarks.Unread);
         record.Marks |= job.IsRedriven ? RecordMarks.Redriven : RecordMarks.None;
         record.ExpiresMs = job.IsRedriven ? 0 : record.ExpiresMs;
@@ -221,20 +216,76 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
             _ => ShareEvent.DeliveryLimit,
         };
 
-    /// <summary>Moves a waiting job to its cold page if it is not due soon. One that holds up its key has to stay.</summary>
-    private bool TryCool(ref WindowRecord record, ShareTime now)
+    private static bool IsFarOff(long dueMs, ShareTime now) => dueMs > now.UnixMs + LeastColdMs;
+
+    /// <summary>A job that a letter has brought back counts only with the head, which a cold page cannot say.</summary>
+    private static bool IsByLetter(in WindowRecord record) =>
+        record.Has(RecordMarks.Redriven) && record.Deliveries == 0 && !record.Has(RecordMarks.Woken);
+
+    private void LearnTimes(ref WindowRecord record, in RecordFacts facts, ShareTime now, bool isNew)
     {
-        var mayHoldKey = record.Has(RecordMarks.Keyed) || (Rules.OrdersByKey && record.Has(RecordMarks.Unread));
-        if (!Rules.HasColdPages || record.DueMs <= now.UnixMs + LeastColdMs || mayHoldKey)
+        // A timestamp is the producer's word, so the sums must not overflow.
+        var bornMs = facts.TimestampMs < 0 ? now.UnixMs : Math.Min(facts.TimestampMs, long.MaxValue / 4);
+        var dueMs = Rules.DueMsOf(bornMs, facts.DeliverAtMs);
+        var expires = Rules.TtlMs > 0 && facts.TimestampMs >= 0 && !record.Has(RecordMarks.Redriven);
+        record.ExpiresMs = expires ? Math.Max(bornMs, dueMs) + Rules.TtlMs : 0;
+        if (record.State != RecordState.Waiting || TryGiveUp(ref record, now) || !record.HeedsHeader)
         {
-            return false;
+            return;
         }
 
+        // Such a job must not run early, and its time is not known.
+        if (facts.DeliverAtMs == RecordFacts.Unopened || (facts.DeliverAtMs < 0 && Rules.HonoursDelays))
+        {
+            var death = facts.DeliverAtMs == RecordFacts.Unopened ? Death.UnreadableBatch : Death.UnreadableDelay;
+            if (Rules.ListsDead)
+            {
+                Kill(ref record, death, now);
+                return;
+            }
+
+            counters.Add(EventOf(death));
+        }
+
+        counters.Add(ShareEvent.DelayCut, isNew && Rules.HonoursDelays && dueMs < facts.DeliverAtMs ? 1 : 0);
+        var heldMs = dueMs > Math.Min(bornMs, now.UnixMs) ? dueMs : 0;
+        MoveDueTime(ref record, heldMs, isAhead: heldMs > now.UnixMs);
+    }
+
+    /// <summary>True if a job is behind a cold one of its key, or behind one that has woken long before its time.</summary>
+    private bool WaitsCold(in WindowRecord record, ShareTime now) =>
+        !IsByLetter(record)
+        && (
+            state.Cold.HasEarlier(record.KeyHash, record.Offset)
+            || IsFarOff(state.Keys.LastDueMsOf(record.KeyHash), now)
+        );
+
+    /// <summary>Hot records wait only for hot ones, so the rest of a key's queue follows a job that has gone cold.</summary>
+    private void CoolSuccessors(ref WindowRecord first)
+    {
+        ref var record = ref first;
+        while (record.Has(RecordMarks.HasSuccessor))
+        {
+            record = ref state.Hot.Find(record.Successor);
+            if (record.State == RecordState.Waiting && !IsByLetter(record))
+            {
+                Cool(ref record, isBlocked: true);
+                state.Changes.NoteChange(ref record);
+            }
+        }
+    }
+
+    /// <summary>Moves a waiting job to its cold page. It holds up its key there too.</summary>
+    private void Cool(ref WindowRecord record, bool isBlocked)
+    {
         state.Cold.Put(
             new(record.Offset, 1, Death: 0, record.Deliveries, record.Has(RecordMarks.Redriven), record.DueMs)
+            {
+                KeyHash = Rules.OrdersByKey ? record.KeyHash : 0,
+                IsBlocked = isBlocked,
+            }
         );
         record.State = RecordState.Finished;
-        return true;
     }
 
     private void MoveDueTime(ref WindowRecord record, long dueMs, bool isAhead)

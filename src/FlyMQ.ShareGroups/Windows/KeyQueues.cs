@@ -4,23 +4,24 @@ using FlyMQ.Protocol;
 namespace FlyMQ.ShareGroups.Windows;
 
 /// <summary>
-/// The unfinished records of each key, in the order in which they were read. All but the first are
-/// <see cref="RecordMarks.Blocked"/>. The records themselves hold the links.
+/// The hot records of each key, in the order in which they were read. All but the first are
+/// <see cref="RecordMarks.Blocked"/>. The records themselves hold the links. The key's cold jobs come after them.
 /// </summary>
-public sealed class KeyQueues(WindowPages pages)
+public sealed class KeyQueues(WindowPages pages, ColdPages cold)
 {
     private const int KeyBytes = 40;
 
-    private readonly Dictionary<ulong, long> _lastOf = [];
+    private readonly Dictionary<ulong, long> _lastOf = new(SeededComparer<ulong>.Instance);
 
     public long Bytes => (long)KeyBytes * _lastOf.Count;
 
-    /// <param name="keyHash">Seeded, so that no client can choose it.</param>
-    public void Enqueue(ref WindowRecord record, ulong keyHash)
+    /// <summary>The due time of the last record in a key's queue; 0 without any.</summary>
+    public long LastDueMsOf(ulong keyHash) => _lastOf.TryGetValue(keyHash, out var last) ? pages.Find(last).DueMs : 0;
+
+    public void Enqueue(ref WindowRecord record)
     {
-        record.KeyHash = keyHash;
         record.Marks |= RecordMarks.Keyed;
-        ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_lastOf, keyHash, out var hasEarlier);
+        ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_lastOf, record.KeyHash, out var hasEarlier);
         if (hasEarlier)
         {
             ref var earlier = ref pages.Find(last);
@@ -48,6 +49,7 @@ public sealed class KeyQueues(WindowPages pages)
             {
                 _lastOf.Remove(record.KeyHash);
                 _lastOf.ShrinkIfSparse();
+                cold.Unblock(record.KeyHash);
                 return;
             }
 
@@ -68,5 +70,6 @@ public sealed class KeyQueues(WindowPages pages)
 
         _lastOf.Clear();
         _lastOf.ShrinkIfSparse();
+        cold.ForgetKeys();
     }
 }

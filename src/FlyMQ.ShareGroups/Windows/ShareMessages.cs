@@ -40,7 +40,7 @@ public readonly record struct AcquiredRun(long First, long Last, short Deliverie
 
 /// <summary>What a leader has read in a record.</summary>
 /// <param name="DeliverAtMs">The time in its header; 0 without one, and <see cref="DeliverAt.Unreadable"/> for other text.</param>
-/// <param name="KeyHash">Null for a null key.</param>
+/// <param name="KeyHash">Null for a null key. Pages store it, so its function must not change.</param>
 public readonly record struct RecordFacts(long Offset, long TimestampMs, long DeliverAtMs, ulong? KeyHash)
 {
     /// <summary>In place of the time: the record's batch is too large to be opened, so nothing is known.</summary>

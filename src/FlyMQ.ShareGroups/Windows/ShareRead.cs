@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using FlyMQ.Partitions;
 using FlyMQ.Protocol;
@@ -178,11 +179,10 @@ public sealed class ShareRead : IDisposable
     }
 
     /// <summary>Lists the keys and times of some deliverable records from an offset on.</summary>
-    /// <param name="seed">Of the keys' hashes.</param>
     /// <param name="maxBytes">Above <see cref="UnclaimedBytes"/>, the records of a larger batch count as <see cref="RecordFacts.Unopened"/>.</param>
     /// <returns>The offset after the part that was looked at. It is the first one if that needs more bytes.</returns>
     /// <exception cref="CorruptRecordException">A batch is damaged.</exception>
-    public long Inspect(long from, ulong seed, int maxBytes, List<RecordFacts> facts)
+    public long Inspect(long from, int maxBytes, List<RecordFacts> facts)
     {
         for (var (i, openedBytes) = (0, 0L); i < _batches.Count; i++)
         {
@@ -219,7 +219,7 @@ public sealed class ShareRead : IDisposable
 
                 if (record.Offset.Value >= from)
                 {
-                    ulong? keyHash = record.IsKeyNull ? null : HashOf(record.Key, seed);
+                    ulong? keyHash = record.IsKeyNull ? null : XxHash3.HashToUInt64(record.Key);
                     facts.Add(new RecordFacts(record.Offset.Value, record.TimestampMs, DeliverAt.Of(record), keyHash));
                 }
             }
@@ -283,19 +283,6 @@ public sealed class ShareRead : IDisposable
         }
 
         return false;
-    }
-
-    // Two keys with the same hash only wait for one another.
-    private static ulong HashOf(ReadOnlySpan<byte> key, ulong seed)
-    {
-        var hash = seed;
-        foreach (var part in key)
-        {
-            hash = unchecked((hash ^ part) * 0x9E3779B97F4A7C15);
-            hash ^= hash >> 32;
-        }
-
-        return hash;
     }
 
     private bool TryCopyThinned(int index, ReadOnlySpan<AcquiredRun> acquired, PooledBuffer answer)

@@ -95,7 +95,7 @@ public sealed class ShareWindow
     public IReadOnlyList<SharePageValue.GoneRange> Gone => _state.Gone.Ranges;
 
     /// <summary>The memory of the unfinished jobs.</summary>
-    public long Bytes => Totals.Bytes + _state.Keys.Bytes + _state.Cold.WaitingBytes;
+    public long Bytes => Totals.Bytes + _state.Keys.Bytes + _state.Cold.Bytes;
 
     /// <summary>The first offset that <see cref="Inspect"/> wants; <see cref="long.MaxValue"/> if it has no room.</summary>
     public long OffsetToInspect => Math.Min(_pages.Unread.First, Room > 0 && !MayReadNext ? NextOffset : Never);
@@ -116,8 +116,9 @@ public sealed class ShareWindow
     private int Room => Math.Max(0, Math.Min(Rules.MaxWaiting - (Totals.Records - Totals.Acquired), RoomInMemory));
 
     private int RoomInMemory =>
-        !LacksMemory ? int.MaxValue
-        : _state.Cold.WaitingBytes > ColdBytesWithoutMemory ? 0
+        _state.Cold.IsFull ? 0
+        : !LacksMemory ? int.MaxValue
+        : _state.Cold.Bytes > ColdBytesWithoutMemory ? 0
         : Rules.MaxWithoutMemory - Totals.Records;
 
     /// <summary>The cold jobs that may be woken now. Each waking packs a page anew, so none are while workers have enough.</summary>
@@ -142,6 +143,7 @@ public sealed class ShareWindow
     public void Follow(ShareRules rules, ShareTime now)
     {
         var before = Rules;
+        _redrives.NoteUnlisted(NextOffset);
         _state.Rules = rules;
         if (
             (before.OrdersByKey, before.TtlMs, before.MaxDelayMs, before.HasColdPages, before.CanBury)
@@ -165,7 +167,7 @@ public sealed class ShareWindow
         }
     }
 
-    /// <summary>Shortens the waits that a wrong clock or earlier rules have set.</summary>
+    /// <summary>Ends the waits that a wrong clock, earlier rules or an earlier leader have set. A load needs this.</summary>
     public void BoundDueTimes(ShareTime now)
     {
         foreach (var (_, page) in _pages.Delayed.All)

@@ -88,6 +88,7 @@ public sealed class WindowChanges(ShareHeadValue loaded, WindowState state)
             UsedLetters = redrives.Used,
         };
         cursor.WriteTo(head);
+        head.UnlistedBelow = state.Rules.HasColdPages ? redrives.UnlistedBelow(cursor.NextOffset) : -1;
         return new ShareState(head, all);
     }
 
@@ -119,6 +120,6 @@ public sealed class WindowChanges(ShareHeadValue loaded, WindowState state)
             }
         }
 
-        state.Hot.Reindex();
+        state.Flush();
     }
 }

@@ -15,6 +15,7 @@ public struct WindowRecord
     /// <summary>0 if it does not expire.</summary>
     public long ExpiresMs;
 
+    /// <summary>0 without a key, or without order by key.</summary>
     public ulong KeyHash;
 
     /// <summary>The offset of the next record with its key, if it <see cref="RecordMarks.HasSuccessor"/>.</summary>

@@ -4,8 +4,8 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.ShareGroups.Windows;
 
 /// <summary>
-/// Brings back the records that dead letters name. The list of dead jobs decides for a letter whose job was listed.
-/// Any other letter counts once: the head stores the ranges of those that are used, so a redrive can be repeated whatever
+/// Brings back the records that dead letters name. Clients can write letters too, so the list of dead jobs decides wherever
+/// the group has kept one. Any other letter counts once: the head stores the ranges of those that are used, so a redrive can be repeated whatever
 /// became of its answer.
 /// </summary>
 /// <param name="loaded">The head that the load has returned.</param>
@@ -14,13 +14,21 @@ public sealed class WindowRedrives(ShareHeadValue loaded, WindowState state, Job
     /// <summary>Each store writes the ranges. Beyond this number, a new one swallows the others of its partition.</summary>
     public const int MaxRanges = 256;
 
-    private long _version;
+    private long _version,
+        _unlistedBelow = loaded.UnlistedBelow >= 0 ? loaded.UnlistedBelow : Math.Max(0, loaded.NextOffset);
 
     /// <inheritdoc cref="ShareHeadValue.Redrives"/>
     public int Count { get; private set; } = loaded.Redrives;
 
     /// <summary>Each change makes another list.</summary>
     public List<ShareHeadValue.LetterRange> Used { get; private set; } = loaded.UsedLetters;
+
+    /// <summary>The offset below which a job can have died without being listed.</summary>
+    public long UnlistedBelow(long nextOffset) =>
+        state.Rules.ListsDead ? Math.Min(_unlistedBelow, nextOffset) : nextOffset;
+
+    /// <summary>Keeps <see cref="UnlistedBelow"/> through a change of the rules.</summary>
+    public void NoteUnlisted(long nextOffset) => _unlistedBelow = UnlistedBelow(nextOffset);
 
     /// <summary>Makes finished records available again, with all their deliveries, once that is stored.</summary>
     /// <param name="known">The offsets that the log still has, and that the window has read.</param>
@@ -29,7 +37,12 @@ public sealed class WindowRedrives(ShareHeadValue loaded, WindowState state, Job
     {
         // A page tells only the newest redrive from the others, so one is stored at a time.
         var usedUntil = state.Changes.StoredVersion < _version ? asked.Start : asked.End;
-        var listed = asked.Listed.ToHashSet();
+        var unlistedBelow = state.Rules.ListsDead ? UnlistedBelow(known.Next) : long.MaxValue;
+        HashSet<long> listed =
+        [
+            .. asked.Listed,
+            .. from one in asked.Letters where one.Record >= unlistedBelow select one.Letter,
+        ];
         var cold = state.Cold.RunsAt(asked.Letters.Select(one => one.Record)).ToDictionary(job => job.First);
         HashSet<long> redriven = [];
         var outcomes = new RedriveOutcome[asked.Letters.Count];

@@ -6,8 +6,8 @@ public sealed class WindowState
     public WindowState(ShareState stored, ShareRules rules)
     {
         Rules = rules;
-        Keys = new KeyQueues(Hot);
         Cold = new ColdPages(stored.Head.StateEpoch);
+        Keys = new KeyQueues(Hot, Cold);
         Gone = new GoneJobs(stored);
         Changes = new WindowChanges(stored.Head, this);
     }

@@ -44,7 +44,11 @@ public sealed class ColdPageTests
                         100,
                         seed % 2 == 0,
                         random.Next(2) * _now.UnixMs
-                    ),
+                    )
+                    {
+                        KeyHash = (ulong)random.Next(2) * ulong.MaxValue,
+                        IsBlocked = seed % 3 == 0,
+                    },
                 ];
                 Array.ForEach(edits, edit => jobs[edit.First] = edit);
                 runs = ColdRuns.Unpack(ColdRuns.Pack(ColdRuns.Merge(runs, edits)));

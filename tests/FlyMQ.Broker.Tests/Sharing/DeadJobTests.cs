@@ -139,13 +139,10 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
             letters.Make([new(0, 1, Death.Rejected)], new() { CopiesDeadRecords = true }, 1 << 20, bytes, 0).Count;
 
         List<RecordFacts> facts = [];
-        Assert.Equal(
-            (0, 0),
-            (read.Inspect(0, 0, ShareRead.UnclaimedBytes, facts), LettersWith(ShareRead.UnclaimedBytes))
-        );
+        Assert.Equal((0, 0), (read.Inspect(0, ShareRead.UnclaimedBytes, facts), LettersWith(ShareRead.UnclaimedBytes)));
         Assert.Equal(
             (2, 1),
-            (read.Inspect(0, 0, ShareRead.UnclaimedBytes + 1, facts), LettersWith(ShareRead.UnclaimedBytes + 1))
+            (read.Inspect(0, ShareRead.UnclaimedBytes + 1, facts), LettersWith(ShareRead.UnclaimedBytes + 1))
         );
         Assert.Equal([RecordFacts.Unopened, RecordFacts.Unopened], facts.Select(one => one.DeliverAtMs));
         Assert.Equal("a=1", await worker.FetchAsync());
@@ -160,10 +157,12 @@ public sealed class DeadJobTests(ShareBroker broker) : IClassFixture<ShareBroker
         await using var modest = await ShareScene.OpenAsync(own, "share.order=key");
         var (stopped, worker, memory) = (await greedy.JoinAsync(), await modest.JoinAsync(), own.Sharing.Parts.Memory);
         memory.Change(memory.Limit, greedy.Group);
-        string[] jobs = [.. Enumerable.Range(0, 1000).Select(n => $"{n}=later{Tomorrow}"), "due=now"];
-
-        await greedy.ProduceAsync(jobs);
-        await modest.ProduceAsync(jobs);
+        string[] jobs = [.. Enumerable.Range(0, 5000).Select(n => $"{n}=later{Tomorrow}")];
+        foreach (var scene in (ShareScene[])[greedy, modest])
+        {
+            await scene.ProduceAsync(jobs);
+            await scene.ProduceAsync("due=now");
+        }
 
         Assert.Equal("due=now", await worker.FetchAsync());
         await Until.TrueAsync(

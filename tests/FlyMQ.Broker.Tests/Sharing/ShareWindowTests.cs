@@ -125,12 +125,37 @@ public sealed class ShareWindowTests
         Assert.Equal([Earlier, Earlier], [.. _window.Redrive(LetterAt(1)), .. _window.Redrive(LetterAt(0))]);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_letter_brings_back_a_finished_job_only_from_a_time_without_a_list(bool isOfEarlierRelease)
+    {
+        var listing = Unlisted with { KeepsDead = true };
+        _window.Follow(Unlisted with { HasColdPages = !isOfEarlierRelease }, default);
+        Acquire(0, 0);
+        Acknowledge(Reject, 0, 0);
+        Store();
+        _window = isOfEarlierRelease ? Load(listing) : _window;
+        _window.Follow(listing, default);
+        Acquire(1, 2);
+        Acknowledge(Accept, 1, 1);
+        Acknowledge(Reject, 2, 2);
+        Store();
+
+        var outcomes = Load(listing).Redrive(new LetterList(Partition, 0, 3, [(0, 0), (1, 1), (2, 2)]));
+
+        Assert.Equal([Redriven, Earlier, Redriven], outcomes);
+    }
+
     private T Decide<T>(Func<ShardShares, Effects, T> decide) => _coordinator.Answer(decide);
 
-    private ShareWindow Load()
+    private ShareWindow Load(ShareRules? rules = null)
     {
         var loaded = Decide((shares, effects) => shares.Load(Group, Partition, 1, effects, _coordinator.Context));
-        return new ShareWindow(new ShareState(loaded.Head!, loaded.Pages!), new ShareLog(0, 1000), Unlisted, new());
+        return new ShareWindow(
+            new ShareState(loaded.Head!, loaded.Pages!),
+            new ShareLog(0, 1000),
+            rules ?? Unlisted,
+            new()
+        );
     }
 
     private ErrorCode Store(bool losesHead = false)

@@ -18,14 +18,20 @@ public sealed class QueuesInSmallContainer
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task A_million_delayed_jobs_hold_up_no_due_one_of_any_group()
+    [Theory, InlineData("none"), InlineData("key")]
+    public async Task A_million_delayed_jobs_hold_up_no_due_one_of_any_group(string order)
     {
         await using var broker = await StartAsync("many", "few");
+        using (var client = await RawConnection.OpenAsync(broker.Port, Cancel))
+        {
+            await RawRequests.SetAsync(client, RawRequests.GroupResource, "many", "share.order", order);
+        }
+
         var (random, nowMs) = (new Random(1), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        Message<string, string> Delayed(int _) =>
+        Message<string, string> Delayed(int number) =>
             new()
             {
+                Key = $"order-{number}",
                 Value = "later",
                 Headers = new()
                 {
@@ -44,7 +50,7 @@ public sealed class QueuesInSmallContainer
                 broker,
                 topic,
                 CompressionType.Lz4,
-                Enumerable.Range(0, count).Select(Delayed).Append(new() { Value = "due" })
+                Enumerable.Range(0, count).Select(Delayed).Append(new() { Key = "other", Value = "due" })
             );
         }
 
@@ -56,9 +62,14 @@ public sealed class QueuesInSmallContainer
 
         await broker.KillAsync();
         await broker.StartAgainAsync();
-        Produce(broker, "many", CompressionType.Lz4, [new() { Value = "after the crash" }]);
+        Produce(
+            broker,
+            "many",
+            CompressionType.Lz4,
+            [new() { Key = "order-7", Value = "behind its key" }, new() { Key = "other", Value = "after the crash" }]
+        );
 
-        Assert.Equal("after the crash", await AcceptAsync(many));
+        Assert.Equal(order == "key" ? "after the crash" : "behind its key", await AcceptAsync(many));
         RequireFits(broker);
     }
 

@@ -186,6 +186,7 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
             LoadEpoch = unchecked((before?.LoadEpoch ?? 0) + 1),
             NextOffset = nextOffset,
             UsedLetters = letters,
+            UnlistedBelow = counted?.UnlistedBelow ?? -1,
             MirroredAtMs = readAtMs,
         };
         head.TakeCompactedPart(counted ?? head);

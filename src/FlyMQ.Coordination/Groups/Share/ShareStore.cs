@@ -131,6 +131,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             var position = group.Positions.Partitions.GetValueOrDefault(partition);
             var head = NewHead(offset, position?.Head?.LeaderEpoch ?? 0);
             head.UsedLetters = position?.Head?.UsedLetters ?? [];
+            head.UnlistedBelow = position?.Head?.UnlistedBelow ?? -1;
             records.Add(new ShareHeadRecord(group.Id, partition, head));
             records.AddRange(Inherited(position, head));
         }
@@ -171,6 +172,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             NextOffsetEpoch = head.NextOffsetEpoch,
             Redrives = head.Redrives,
             UsedLetters = head.UsedLetters,
+            UnlistedBelow = head.UnlistedBelow,
             CompactedBelow = head.CompactedBelow,
             CompactedFrom = head.CompactedFrom,
             RemovedAtFirst = head.RemovedAtFirst,

@@ -21,6 +21,8 @@ public sealed class ColdFigures
             Waiting += run.Count;
             FirstWaiting = Math.Min(FirstWaiting, run.First);
             FirstDueMs = Math.Min(FirstDueMs, run.TimeMs);
+            FirstWakeMs = run.IsBlocked ? FirstWakeMs : Math.Min(FirstWakeMs, run.TimeMs);
+            BlockedKey = BlockedKey == 0 && run.IsBlocked ? run.KeyHash : BlockedKey;
             LastDueMs = Math.Max(LastDueMs, run.TimeMs);
             LastBackoffMs = run.IsDelayed ? LastBackoffMs : Math.Max(LastBackoffMs, run.TimeMs);
         }
@@ -39,6 +41,12 @@ public sealed class ColdFigures
     public long End { get; }
 
     public long FirstDueMs { get; } = Never;
+
+    /// <summary>The first due time of a job that is not blocked.</summary>
+    public long FirstWakeMs { get; } = Never;
+
+    /// <summary>The key's hash of the first blocked job; 0 without any.</summary>
+    public ulong BlockedKey { get; }
 
     public long LastDueMs { get; }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
 using FlyMQ.Records;
@@ -16,6 +17,12 @@ public readonly record struct ColdRun(
     long TimeMs
 )
 {
+    /// <summary>Of jobs that hold up their key; 0 for all others.</summary>
+    public ulong KeyHash { get; init; }
+
+    /// <summary>True if they wait for an earlier job of their key, whatever their due time is.</summary>
+    public bool IsBlocked { get; init; }
+
     public long End => First + Count;
 
     public bool IsDead => Death != 0;
@@ -32,10 +39,19 @@ public readonly record struct ColdRun(
         };
 }
 
-/// <summary>Packs the runs of a cold page. Each field is a column of varints, which deflate leaves about a bit a job.</summary>
+/// <summary>
+/// Packs the runs of a cold page. Each field is a column of varints, which deflate leaves about a bit a job. The hashes of
+/// the runs that have a key come last.
+/// </summary>
 public static class ColdRuns
 {
     private const int Columns = 4;
+
+    /// <summary>The bits of the third column below the deliveries.</summary>
+    private const int RedrivenBit = 0x01,
+        DeathBits = 0x3E,
+        KeyBit = 0x40,
+        BlockedBit = 0x80;
 
     /// <summary>Adds a run after the others. It joins the last one if it can.</summary>
     public static void Append(List<ColdRun> runs, ColdRun run)
@@ -98,12 +114,18 @@ public static class ColdRuns
                 {
                     0 => run.First - before.End,
                     1 => run.Count,
-                    2 => (run.Deliveries << 8) + (run.Death << 1) + (run.IsRedriven ? 1 : 0),
+                    2 => BitsOf(run),
                     _ => run.TimeMs - before.TimeMs,
                 };
                 plain.Advance(Varint.Write(plain.GetSpan(Varint.MaxSize), number));
                 before = run;
             }
+        }
+
+        foreach (var run in runs.Where(run => run.KeyHash != 0))
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(plain.GetSpan(sizeof(ulong)), run.KeyHash);
+            plain.Advance(sizeof(ulong));
         }
 
         using var packed = new PooledBuffer();
@@ -125,7 +147,7 @@ public static class ColdRuns
         }
 
         var count = Read(ref packed) is > 0 and <= SharePageValue.ColdOffsets and var said ? (int)said : throw Damage();
-        using var buffer = new PooledBuffer(sizeHint: Columns * Varint.MaxSize * count);
+        using var buffer = new PooledBuffer(sizeHint: ((Columns * Varint.MaxSize) + sizeof(ulong)) * count);
         ReadOnlySpan<byte> plain = DeflateDecoder.TryDecompress(packed, buffer.GetSpan(), out var written)
             ? buffer.GetSpan()[..written]
             : throw Damage();
@@ -149,8 +171,10 @@ public static class ColdRuns
             run = run with
             {
                 Deliveries = (sbyte)(bits >> 8),
-                Death = (sbyte)((byte)bits >> 1),
-                IsRedriven = (bits & 1) == 1,
+                Death = (sbyte)((bits & DeathBits) >> 1),
+                IsRedriven = (bits & RedrivenBit) != 0,
+                KeyHash = (ulong)(bits & KeyBit),
+                IsBlocked = (bits & BlockedBit) != 0,
             };
         }
 
@@ -160,8 +184,27 @@ public static class ColdRuns
             run = run with { TimeMs = timeMs };
         }
 
+        foreach (ref var run in runs)
+        {
+            if (run.KeyHash != 0)
+            {
+                run = run with
+                {
+                    KeyHash = BinaryPrimitives.TryReadUInt64LittleEndian(plain, out var hash) ? hash : throw Damage(),
+                };
+                plain = plain[sizeof(ulong)..];
+            }
+        }
+
         return list;
     }
+
+    private static int BitsOf(ColdRun run) =>
+        (run.Deliveries << 8)
+        + (run.Death << 1)
+        + (run.IsRedriven ? RedrivenBit : 0)
+        + (run.KeyHash != 0 ? KeyBit : 0)
+        + (run.IsBlocked ? BlockedBit : 0);
 
     private static long Read(ref ReadOnlySpan<byte> bytes)
     {

@@ -68,6 +68,13 @@ public sealed partial class ShareHeadValue
     [Tag(10)]
     public long RemovalEra { get; set; } = -1;
 
+    /// <summary>
+    /// Only below this offset can a job have died without being listed. −1 if that is <see cref="NextOffset"/>, as for a
+    /// group of 0.2.0 or of Kafka.
+    /// </summary>
+    [Tag(11)]
+    public long UnlistedBelow { get; set; } = -1;
+
     /// <summary>Takes over what another cluster's head knows of the jobs in the compacted part.</summary>
     public void TakeCompactedPart(ShareHeadValue other) =>
         (CompactedBelow, CompactedFrom, CompactedJobsLeft) = (

@@ -58,6 +58,7 @@ internal sealed class QueueSimulation
                     MaxWaiting = Rules.MaxWaiting,
                 }
                 : Rules;
+        Rules = Rules.BackoffMs > 0 && Rules.DeliveryLimit < 4 && OneIn(2) ? Rules with { BackoffMs = 1100 } : Rules;
         _hasResets = OneIn(2);
         Network = new SimulatedNetwork(Random);
         Coordinator = new SimulatedCoordinator(Random);
@@ -402,13 +403,20 @@ internal sealed class QueueSimulation
 
         var start = OneIn(2) ? 0 : Random.Next(Log.Letters.Count + 1);
         List<(long Letter, long Record)> letters = [.. Log.Letters.Select((o, i) => ((long)i, o)).Skip(start)];
+
+        // A client has written a letter for every record.
+        var isForged = Rules.KeepsDead && OneIn(4);
+        letters = isForged ? [.. Log.Records.Keys.Select((o, i) => ((long)Log.Letters.Count + i, o))] : letters;
         RedriveOutcome[] outcomes = [];
         share.Commit(
             window =>
             {
-                List<long> listed = Rules.KeepsDead ? letters.ConvertAll(one => one.Letter) : [];
+                List<long> listed = Rules.KeepsDead && !isForged ? letters.ConvertAll(one => one.Letter) : [];
                 outcomes = window.Redrive(
-                    new LetterList(default, start, Log.Letters.Count, letters) { Listed = listed }
+                    new LetterList(default, start, Log.Letters.Count + (isForged ? letters.Count : 0), letters)
+                    {
+                        Listed = listed,
+                    }
                 );
                 share.Model.Redriven(letters.Zip(outcomes), isAnswered: false);
                 return ErrorCode.None;

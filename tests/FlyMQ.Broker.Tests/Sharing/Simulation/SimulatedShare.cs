@@ -77,10 +77,10 @@ internal sealed class SimulatedShare
                 else if (loaded.State is { } state)
                 {
                     Loaded = state.Head;
-                    Led.Open(
-                        new ShareWindow(state, new ShareLog(0, _world.Log.EndOffset), _world.Rules, _world.Counters),
-                        false
-                    );
+                    var log = new ShareLog(0, _world.Log.EndOffset);
+                    var window = new ShareWindow(state, log, _world.Rules, _world.Counters);
+                    window.BoundDueTimes(_world.Now);
+                    Led.Open(window, false);
                 }
                 else if (Led.Ending is null)
                 {

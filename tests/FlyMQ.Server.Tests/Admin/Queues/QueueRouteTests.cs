@@ -101,18 +101,15 @@ public sealed class QueueRouteTests(SharedBroker shared)
     }
 
     [Fact]
-    public async Task A_window_that_is_full_of_delayed_records_with_their_keys_is_named()
+    public async Task A_window_that_is_full_of_one_keys_records_is_named()
     {
         await using var queue = await NewAsync(
             "q.full",
             ("share.order", "key"),
             ("share.partition.max.waiting.records", "100")
         );
-        await queue.ProduceAsync(
-            0,
-            [("first", 0), .. Enumerable.Range(0, 100).Select(n => ($"{n}", 1800)), ("urgent", 0)]
-        );
-        Assert.True(await (await queue.TakeAsync()).AcceptAsync());
+        await queue.ProduceAsync(0, [.. Enumerable.Repeat(("slow", 0), 101), ("urgent", 0)]);
+        await queue.TakeAsync();
         var urgent = queue.TakeAsync();
 
         Assert.Equal(
@@ -121,8 +118,22 @@ public sealed class QueueRouteTests(SharedBroker shared)
         );
 
         await queue.ConfigureAsync(("share.partition.max.waiting.records", "200"));
-        Assert.True(await (await urgent).AcceptAsync());
-        var healthy = await _api.GetAsync<GroupDiagnosis>("groups/q.full/why");
+        Assert.Equal(101, (await urgent).Offset);
+    }
+
+    [Fact]
+    public async Task A_group_whose_keys_wait_for_their_times_is_not_late()
+    {
+        await using var queue = await NewAsync(
+            "q.later",
+            ("share.order", "key"),
+            ("share.partition.max.waiting.records", "100")
+        );
+        await queue.ProduceAsync(0, [.. Enumerable.Range(0, 100).Select(n => ($"{n}", 1800)), ("urgent", 0)]);
+
+        Assert.True(await (await queue.TakeAsync()).AcceptAsync());
+
+        var healthy = await _api.GetAsync<GroupDiagnosis>("groups/q.later/why");
         Assert.Equal(("ok", "The group is not late: it has 100 records delayed."), (healthy.Status, healthy.Summary));
     }
 
