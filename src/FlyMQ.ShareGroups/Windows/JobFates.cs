@@ -182,13 +182,19 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
     /// <summary>Puts a job that has left its cold page into a hot one. It can be delivered once that is stored.</summary>
     public void Warm(ColdRun job, ShareTime now)
     {
-        // The record may not have left yet, and then keeps its place in its key's queue.
         ref var record = ref state.Hot.Find(job.First);
+        if (!Unsafe.IsNullRef(ref record) && record.Has(RecordMarks.Keyed))
+        {
+            // Its record has not left its key's queue yet, and from that place it could pass earlier cold jobs.
+            state.Cold.Put(job with { KeyHash = record.KeyHash, IsBlocked = true });
+            return;
+        }
+
         record = ref Unsafe.IsNullRef(ref record) ? ref state.Hot.Add(job.First) : ref record;
         record.State = RecordState.Waiting;
         record.Death = Death.None;
         record.Deliveries = job.Deliveries;
-        record.KeyHash = record.Has(RecordMarks.Keyed) ? record.KeyHash : job.KeyHash;
+        record.KeyHash = job.KeyHash;
         record.Marks &= ~(RecordMarks.Redriven | RecordMarks.Woken | RecordMarks.Unread);
         record.Marks |= job.IsRedriven ? RecordMarks.Redriven : RecordMarks.None;
         record.ExpiresMs = job.IsRedriven ? 0 : record.ExpiresMs;
@@ -199,7 +205,7 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
         }
 
         var isUnknown = job is { IsDelayed: true, TimeMs: 0 };
-        var needsFacts = (Rules.InspectsAll || (isUnknown && Rules.HonoursDelays)) && !record.Has(RecordMarks.Keyed);
+        var needsFacts = Rules.InspectsAll || (isUnknown && Rules.HonoursDelays);
         record.Marks |= (needsFacts ? RecordMarks.Unread : 0) | (isUnknown ? 0 : RecordMarks.Woken);
         state.Changes.NoteChange(ref record);
     }
