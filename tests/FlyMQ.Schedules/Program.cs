@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using FlyMQ.Schedules;
 
-// The build starts this program to have it rewrite itself (FlyMQ.Schedules.csproj).
-if (args is ["--rewrite", var source, var target])
+// The build starts this program to have it rewrite itself and the broker (FlyMQ.Schedules.csproj).
+if (args is ["--rewrite", var target, .. var sources])
 {
-    Rewriting.Rewrite(source, target);
+    Rewriting.Rewrite(sources, target);
     return 0;
 }
 

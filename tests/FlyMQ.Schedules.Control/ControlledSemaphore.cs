@@ -1,13 +1,10 @@
-global using ManualResetEventSlim = FlyMQ.Schedules.Control.ControlledEvent;
-global using SemaphoreSlim = FlyMQ.Schedules.Control.ControlledSemaphore;
-
 namespace FlyMQ.Schedules.Control;
 
 /// <summary>
 /// Stands in for .NET's semaphore. Under Coyote that one's waits end by their time only when no other thread can run. Here they end at any moment: threads that look at
 /// something twice a second do so in the middle of what others do.
 /// </summary>
-internal class ControlledSemaphore(int initialCount) : IDisposable
+public class ControlledSemaphore(int initialCount) : IDisposable
 {
     private readonly object _gate = new();
     private int _count = initialCount;
@@ -15,13 +12,14 @@ internal class ControlledSemaphore(int initialCount) : IDisposable
 
     public int CurrentCount => Volatile.Read(ref _count);
 
-    public void Release()
+    public int Release()
     {
         lock (_gate)
         {
-            _count++;
+            var before = _count++;
             _released?.TrySetResult();
             _released = null;
+            return before;
         }
     }
 
@@ -76,13 +74,11 @@ internal class ControlledSemaphore(int initialCount) : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-    }
+    public void Dispose() => GC.SuppressFinalize(this);
 }
 
 /// <summary>Stands in for .NET's event, of which Coyote does not know. For one thread that waits.</summary>
-internal sealed class ControlledEvent() : ControlledSemaphore(0)
+public sealed class ControlledEvent() : ControlledSemaphore(0)
 {
     public bool IsSet => CurrentCount > 0;
 

@@ -1,18 +1,17 @@
-using System.Runtime.CompilerServices;
-using FlyMQ.Schedules.Control;
-
-// Under this name the compiler's lock statement takes it for .NET's own type, of which Coyote does not know.
-namespace System.Threading;
+namespace FlyMQ.Schedules.Control;
 
 /// <summary>
 /// Stands in for .NET's lock: a monitor, which Coyote knows. Threads pause around it, for what a lock does not hold together comes apart there. A test may take a lock
 /// away by its name, to see that it is missed.
 /// </summary>
-public sealed class Lock([CallerFilePath] string file = "", [CallerMemberName] string field = "")
+public sealed class ControlledLock
 {
-    private readonly string _name = $"{Path.GetFileNameWithoutExtension(file)}.{field}";
+    private string _name = "";
 
     private bool IsMissing => Pauses.MissingLock == _name;
+
+    /// <param name="name">Its class and its field.</param>
+    public static ControlledLock Named(string name) => new() { _name = name };
 
     public void Enter()
     {
@@ -45,7 +44,7 @@ public sealed class Lock([CallerFilePath] string file = "", [CallerMemberName] s
         return new Scope(this);
     }
 
-    public readonly ref struct Scope(Lock entered)
+    public readonly ref struct Scope(ControlledLock entered)
     {
         public void Dispose() => entered.Exit();
     }

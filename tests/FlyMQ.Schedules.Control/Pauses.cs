@@ -6,7 +6,7 @@ namespace FlyMQ.Schedules.Control;
 /// Has a thread stand still now and then while the others go on for long. Random switches between threads hardly ever do that, and most faults need it: one thread
 /// is between two looks at something, and another one does all of its work there.
 /// </summary>
-internal static class Pauses
+public static class Pauses
 {
     /// <summary>The number of naps in a pause, at most.</summary>
     private const int MaxNaps = 4;
@@ -48,7 +48,7 @@ internal static class Pauses
     public static int Naps() => 1 + (_order.Value?.Chance?.NextInteger(MaxNaps) ?? 0);
 
     /// <summary>Coyote keeps the thread from running for some steps, unless nobody else can run.</summary>
-    public static void Nap() => System.Threading.Thread.Sleep(1);
+    public static void Nap() => Thread.Sleep(1);
 
     /// <summary>A number below a bound. A seed always gives the same.</summary>
     public static int Next(int bound) => _order.Value!.Chance!.NextInteger(bound);

@@ -1,24 +1,27 @@
-using FlyMQ.Schedules.Control;
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
 
-// Under these names the compiler takes them for .NET's own types, whose waits Coyote does not control.
-namespace System.Threading.Channels;
+namespace FlyMQ.Schedules.Control;
 
-internal static class Channel
+public static class ControlledChannel
 {
-    public static Channel<T> CreateBounded<T>(BoundedChannelOptions options) => new(options.Capacity);
+    public static ControlledChannel<T> CreateBounded<T>(BoundedChannelOptions options) => new(options.Capacity);
 }
 
-/// <summary>Stands in for .NET's bounded channel. Threads pause around it.</summary>
-internal sealed class Channel<T>(int capacity)
+public abstract class ControlledChannel<TWrite, TRead>
+{
+    public ControlledChannel<TRead> Reader => (ControlledChannel<TRead>)(object)this;
+
+    public ControlledChannel<TWrite> Writer => (ControlledChannel<TWrite>)(object)this;
+}
+
+/// <summary>Stands in for .NET's bounded channel and both its ends, whose waits Coyote does not control. Threads pause around it.</summary>
+public sealed class ControlledChannel<T>(int capacity) : ControlledChannel<T, T>
 {
     private readonly object _gate = new();
     private readonly Queue<T> _items = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _complete;
-
-    public Channel<T> Reader => this;
-
-    public Channel<T> Writer => this;
 
     public int Count
     {
@@ -73,8 +76,9 @@ internal sealed class Channel<T>(int capacity)
         }
     }
 
-    public async ValueTask<bool> WaitToReadAsync()
+    public async ValueTask<bool> WaitToReadAsync(CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
         while (true)
         {
             Task changed;
@@ -92,7 +96,7 @@ internal sealed class Channel<T>(int capacity)
         }
     }
 
-    public bool TryRead([Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out T item)
+    public bool TryRead([MaybeNullWhen(false)] out T item)
     {
         Pauses.Pass();
         lock (_gate)
@@ -107,8 +111,13 @@ internal sealed class Channel<T>(int capacity)
         }
     }
 
-    public bool TryComplete()
+    public bool TryComplete(Exception? error)
     {
+        if (error is not null)
+        {
+            throw new NotSupportedException("The stand-in passes no error on.", error);
+        }
+
         Pauses.Pass();
         lock (_gate)
         {
