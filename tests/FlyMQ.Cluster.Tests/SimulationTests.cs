@@ -117,6 +117,11 @@ public class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("long", "cluster")]
+    public void A_transaction_that_stays_open_after_its_marker_is_found() =>
+        AssertFound(PlantedFault.OverlooksMarkers, checksElectable: true, "Stuck: ", seeds: 200);
+
+    [Fact]
+    [Trait("long", "cluster")]
     public void A_snapshot_that_has_cleaned_less_than_its_node_has_told_is_found() =>
         AssertFound(PlantedFault.GenerationStandsStill, checksElectable: true, "Lost: ", seeds: 5000);
 
@@ -186,7 +191,10 @@ public class SimulationTests(ITestOutputHelper output)
                     [],
                     fault,
                     checksElectable,
-                    compacts: fault is PlantedFault.GenerationStandsStill or PlantedFault.CleansTieredLog,
+                    compacts: fault
+                        is PlantedFault.OverlooksMarkers
+                            or PlantedFault.GenerationStandsStill
+                            or PlantedFault.CleansTieredLog,
                     mirrors: fault is PlantedFault.CopiesWithoutProof or PlantedFault.PromotesWithoutMarkers,
                     tiers: fault >= PlantedFault.FreesBeforeCatalog
                 ).Go();

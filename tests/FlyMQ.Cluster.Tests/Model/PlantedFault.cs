@@ -17,6 +17,9 @@ public enum PlantedFault
     /// <summary>A node says nothing of its unclean stop, so no logs are compared.</summary>
     UncleanStopUntold,
 
+    /// <summary>A starting node overlooks the markers after its snapshot of producers, so their transactions stay open.</summary>
+    OverlooksMarkers,
+
     /// <summary>A running node begins no generation, so a snapshot from before its cleaning passes for a crash.</summary>
     GenerationStandsStill,
 

@@ -129,7 +129,12 @@ internal sealed class SlowLog(IPartitionLog log, BrokerProcess process) : IParti
     public void TakeProducerSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers) =>
         log.TakeProducerSnapshot(offset, producers);
 
-    public T RecoverProducers<T>(Func<RecoveredProducers, T> read) => log.RecoverProducers(read);
+    public T RecoverProducers<T>(Func<RecoveredProducers, T> read) =>
+        log.RecoverProducers(known =>
+            process.Cluster.Settings.Fault == PlantedFault.OverlooksMarkers
+                ? read(known with { Checked = known.Checked?.Where(batch => !batch.Header.IsControl) })
+                : read(known)
+        );
 
     public void EndSegment() => log.EndSegment();
 
