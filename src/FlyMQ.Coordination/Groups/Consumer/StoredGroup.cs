@@ -104,7 +104,6 @@ public sealed class StoredGroup(string id)
             MemberRecord member => _members.GetValueOrDefault(member.MemberId)?.MemberRecord,
             TargetRecord target => _members.GetValueOrDefault(target.MemberId)?.TargetRecord,
             CurrentRecord current => _members.GetValueOrDefault(current.MemberId)?.CurrentRecord,
-            _ => throw new ArgumentOutOfRangeException(nameof(record)),
         };
 
     /// <summary>Stores a record, or deletes the key of a tombstone.</summary>
@@ -155,7 +154,7 @@ public sealed class StoredGroup(string id)
         {
             MemberRecord => member with { MemberRecord = (MemberRecord?)after },
             TargetRecord => member with { TargetRecord = (TargetRecord?)after },
-            _ => member with { CurrentRecord = (CurrentRecord?)after },
+            CurrentRecord => member with { CurrentRecord = (CurrentRecord?)after },
         };
         if (member is { MemberRecord: null, TargetRecord: null, CurrentRecord: null })
         {

@@ -4,7 +4,7 @@ using FlyMQ.Protocol.Messages.Coordinator;
 namespace FlyMQ.Coordination.Groups.Consumer.Records;
 
 /// <summary>One of the records of a consumer group, in Kafka's formats. Nobody changes a record's value.</summary>
-public abstract record ConsumerGroupRecord(string Group) : CoordinatorRecord
+public closed record ConsumerGroupRecord(string Group) : CoordinatorRecord
 {
     /// <summary>The numbers of a record, and what a batch adds to it.</summary>
     protected const int MinBytes = 50;
@@ -65,4 +65,4 @@ public abstract record ConsumerGroupRecord(string Group) : CoordinatorRecord
 }
 
 /// <summary>One of the three records of a member.</summary>
-public abstract record RecordOfMember(string Group, string MemberId) : ConsumerGroupRecord(Group);
+public closed record RecordOfMember(string Group, string MemberId) : ConsumerGroupRecord(Group);
