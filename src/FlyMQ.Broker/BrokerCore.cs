@@ -86,7 +86,6 @@ public sealed class BrokerCore
             others: Readers.Measured.Other,
             max: work.LagPositions
         );
-        Risks = new QueueRisks(Partitions, NewLags(work.LagPositions / 4));
         Lost = new LostRecords(
             Partitions,
             Readers,
@@ -94,16 +93,7 @@ public sealed class BrokerCore
             () => metadata.Image,
             node.Jobs,
             _lagEvents
-        )
-        {
-            Overtaken = group =>
-            {
-                foreach (var partition in Risks.Overtaken(group))
-                {
-                    Overtaken?.Invoke(group.GroupId, partition);
-                }
-            },
-        };
+        );
         Local.LeadershipChanged += Groups.OnLeadershipChanged;
         Local.LeadershipChanged += Transactions.Coordinator.OnLeadershipChanged;
         Local.TopicDeleted += Groups.OnTopicDeleted;
@@ -151,9 +141,6 @@ public sealed class BrokerCore
         );
     }
 
-    /// <summary>The start of a partition that this node leads has passed a share group's position there.</summary>
-    public event Action<string, TopicIdPartition>? Overtaken;
-
     public NodeContext Node { get; }
 
     public BrokerSettings Settings { get; }
@@ -177,8 +164,6 @@ public sealed class BrokerCore
     public Arrivals Arrivals { get; }
 
     public GroupLags Lags { get; }
-
-    public QueueRisks Risks { get; }
 
     public LostRecords Lost { get; }
 

@@ -265,13 +265,6 @@ public sealed class KafkaBroker : IAsyncDisposable
         CancellationToken cancellation
     ) => _core.Lags.TakeAsync(groups, image, cancellation);
 
-    /// <inheritdoc cref="QueueRisks.TakeAsync"/>
-    public ValueTask<List<QueueRisk>> QueueRisksAsync(
-        IReadOnlyList<GroupFigures> groups,
-        ClusterImage image,
-        CancellationToken cancellation
-    ) => _core.Risks.TakeAsync(groups, OtherKnownGroups, image, cancellation);
-
     /// <summary>How often a group has committed offsets, by topic id; <see cref="Guid.Empty"/> stands for all topics that are counted together.</summary>
     public IReadOnlyList<(Guid TopicId, long Commits)> CommitsOf(string group) =>
         _core.Groups.Metrics.Commits.Of(group);
@@ -368,7 +361,6 @@ public sealed class KafkaBroker : IAsyncDisposable
         await _registration.DisposeAsync().ConfigureAwait(false);
         await _core.Lost.DisposeAsync().ConfigureAwait(false);
         await _core.Lags.DisposeAsync().ConfigureAwait(false);
-        await _core.Risks.DisposeAsync().ConfigureAwait(false);
         if (!_stopped)
         {
             await StopJobsAsync().ConfigureAwait(false);

@@ -12,6 +12,7 @@ namespace FlyMQ.ShareGroups;
 public sealed class ShareGroupsFeature : IFeature
 {
     private readonly BrokerCore _core;
+    private readonly QueueRisks _risks;
 
     public ShareGroupsFeature(BrokerCore core)
     {
@@ -33,8 +34,9 @@ public sealed class ShareGroupsFeature : IFeature
             Access = core.Access,
         };
         Services = new ShareServices(parts, core.Groups, core.Fetching, node.Logs, core.Readers.Measured.LabelOf);
-        Metrics = new ShareGroupsSection(Services);
-        core.Overtaken += (group, partition) => Services.Leaders.Remind(new ShareKey(group, partition));
+        _risks = new QueueRisks(core.Partitions, core.NewLags(node.Work.LagPositions / 4), core.Readers.Measured.Other);
+        Metrics = new ShareGroupsSection(Services, _risks);
+        core.Lost.Looked += RemindOfDeleted;
     }
 
     public ShareServices Services { get; }
@@ -70,5 +72,18 @@ public sealed class ShareGroupsFeature : IFeature
         return ValueTask.CompletedTask;
     }
 
-    public ValueTask DisposeAsync() => StopAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
+        await _risks.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>A leader has to store deleted jobs as dead, also while no worker fetches.</summary>
+    private void RemindOfDeleted(GroupFigures group)
+    {
+        foreach (var partition in _risks.Overtaken(group))
+        {
+            Services.Leaders.Remind(new ShareKey(group.GroupId, partition));
+        }
+    }
 }

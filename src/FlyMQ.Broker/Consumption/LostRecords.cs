@@ -37,8 +37,8 @@ public sealed class LostRecords : IAsyncDisposable
         _job.Start(RunAsync);
     }
 
-    /// <summary>Hears of each group after a deletion, so that a share group without workers notes its dead jobs.</summary>
-    public Action<GroupFigures>? Overtaken { get; init; }
+    /// <summary>Tells of each group after a deletion of records.</summary>
+    public event Action<GroupFigures>? Looked;
 
     public ValueTask DisposeAsync() => _job.DisposeAsync();
 
@@ -66,7 +66,7 @@ public sealed class LostRecords : IAsyncDisposable
             var places = new GroupPlaces(_partitions, _metrics.Owners.Starts, _image());
             foreach (var group in groups)
             {
-                Overtaken?.Invoke(group);
+                Looked?.Invoke(group);
                 foreach (var place in places.Of(group))
                 {
                     if (deleted.TryGetValue(place.Partition, out var gone) && Offset.Max(new Offset(place.Offset), gone.From) is var from

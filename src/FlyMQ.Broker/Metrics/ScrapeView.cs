@@ -11,8 +11,8 @@ public sealed record ScrapeView(TopicSnapshot Topics, IReadOnlyList<GroupFigures
     /// <summary>How far the groups are behind in the partitions that this node leads.</summary>
     public LagSnapshot Lags { get; init; } = LagSnapshot.Empty;
 
-    /// <summary>The dead and the oldest jobs of share groups, in the partitions that this node leads.</summary>
-    public IReadOnlyList<QueueRisk> Queues { get; init; } = [];
+    /// <summary>The cluster's groups that have <see cref="GroupFigures.Standings"/>. Only these still have their offsets.</summary>
+    public IReadOnlyList<GroupFigures> WithStandings { get; init; } = [];
 
     /// <summary>The shared counters of all groups beyond <c>observability.metrics.max_groups</c>, shown as <c>&lt;other&gt;</c>.</summary>
     public GroupCounters OtherGroups { get; init; } = new();

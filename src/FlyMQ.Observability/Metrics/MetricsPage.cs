@@ -53,7 +53,7 @@ public sealed class MetricsPage(
         return new ScrapeView(topics, [.. groups.Select(static g => g with { Committed = [], Uncommitted = [] })])
         {
             Lags = lags,
-            Queues = await broker.QueueRisksAsync(known ?? groups, topics.Image, cancellation).ConfigureAwait(false),
+            WithStandings = [.. (known ?? groups).Where(static g => g.Standings is not null)],
             OtherGroups = broker.OtherGroups,
             KnownGroups = [.. from g in known ?? [] where !ReferenceEquals(g.Counters, broker.OtherKnownGroups) select g with { Committed = [], Uncommitted = [] }],
             RolledUpKnownGroups = known?.Count(g => ReferenceEquals(g.Counters, broker.OtherKnownGroups)) ?? 0,

@@ -5,7 +5,7 @@ using FlyMQ.ShareGroups.Windows;
 namespace FlyMQ.ShareGroups.Reports;
 
 /// <summary>The records of share groups in the partitions that this node leads.</summary>
-internal sealed class ShareGroupsSection(ShareServices sharing) : IMetricsSection
+internal sealed class ShareGroupsSection(ShareServices sharing, QueueRisks risks) : IMetricsSection
 {
     private static readonly MetricFamily Records =
             new(
@@ -73,8 +73,11 @@ internal sealed class ShareGroupsSection(ShareServices sharing) : IMetricsSectio
 
     public IReadOnlyList<MetricFamily> Families => [Records, Events, Dead, Headroom, Age, Memory, MemoryLimit];
 
-    public ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
+    internal QueueRisks Risks => risks;
+
+    public async ValueTask WriteAsync(ScrapeView scrape, IMetricSink page, CancellationToken cancellation)
     {
+        var queues = await risks.TakeAsync(scrape.WithStandings, scrape.Image, cancellation).ConfigureAwait(false);
         var groups = sharing.Shares.All.ToLookup(share => sharing.LabelOf(share.Key.Group) ?? GroupLabels.Other);
         page.Begin(Records);
 
@@ -102,13 +105,12 @@ internal sealed class ShareGroupsSection(ShareServices sharing) : IMetricsSectio
             }
         }
 
-        WriteRisks(new SparseSink(page), scrape.Queues);
+        WriteRisks(new SparseSink(page), queues);
         page.One(Memory, sharing.Parts.Memory.Used);
         page.One(MemoryLimit, sharing.Parts.Memory.Limit);
-        return ValueTask.CompletedTask;
     }
 
-    private static void WriteRisks(IMetricSink page, IReadOnlyList<QueueRisk> risks)
+    private static void WriteRisks(IMetricSink page, List<QueueRisk> queues)
     {
         Write(Dead, risk => risk.Dead);
         Write(Headroom, risk => risk.HeadroomSeconds);
@@ -117,7 +119,7 @@ internal sealed class ShareGroupsSection(ShareServices sharing) : IMetricsSectio
         void Write(MetricFamily family, Func<QueueRisk, double?> valueOf)
         {
             page.Begin(family);
-            foreach (var risk in risks)
+            foreach (var risk in queues)
             {
                 if (valueOf(risk) is { } value)
                 {

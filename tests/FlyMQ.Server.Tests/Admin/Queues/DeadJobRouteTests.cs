@@ -1,7 +1,7 @@
 using FlyMQ.Admin.Contracts;
-using FlyMQ.Broker.Consumption;
 using FlyMQ.Hosting.Composition;
 using FlyMQ.Server.Tests.Admin.Routes;
+using FlyMQ.ShareGroups.Reports;
 using FlyMQ.TestKit.Wire;
 
 namespace FlyMQ.Server.Tests.Admin.Queues;
@@ -169,11 +169,14 @@ public sealed class DeadJobRouteTests(SharedBroker shared)
                     Counters = new(),
                 };
                 risk = Assert.Single(
-                    await broker.QueueRisksAsync(
-                        [own],
-                        ((BrokerHost)shared.Broker).Features.Sharing.Parts.Metadata.Image,
-                        default
-                    )
+                    await broker
+                        .FeatureMetrics.OfType<ShareGroupsSection>()
+                        .Single()
+                        .Risks.TakeAsync(
+                            [own],
+                            ((BrokerHost)shared.Broker).Features.Sharing.Parts.Metadata.Image,
+                            default
+                        )
                 );
                 return risk.HeadroomSeconds is not null;
             },

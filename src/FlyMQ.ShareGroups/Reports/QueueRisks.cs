@@ -1,29 +1,26 @@
+using FlyMQ.Broker.Consumption;
 using FlyMQ.Coordination.Groups;
 using FlyMQ.Metadata;
 using FlyMQ.Partitions;
 using FlyMQ.Records;
 
-namespace FlyMQ.Broker.Consumption;
+namespace FlyMQ.ShareGroups.Reports;
 
 /// <summary>
 /// Measures the dead jobs of share groups, and how near retention is to the jobs that they still need. The lag leaves
 /// out delayed and dead jobs, so it cannot tell.
 /// </summary>
 /// <param name="lags">One that nobody else asks. It remembers where the first jobs lie.</param>
-public sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsyncDisposable
+/// <param name="others">The counters of the groups that are counted together.</param>
+internal sealed class QueueRisks(PartitionSet partitions, GroupLags lags, GroupCounters others) : IAsyncDisposable
 {
     /// <summary>One for each share group and topic of which this node leads a partition.</summary>
-    /// <param name="others">The counters of the groups that are counted together.</param>
+    /// <param name="queues">Share groups.</param>
     public ValueTask<List<QueueRisk>> TakeAsync(
-        IReadOnlyList<GroupFigures> groups,
-        GroupCounters others,
+        IReadOnlyList<GroupFigures> queues,
         ClusterImage image,
         CancellationToken cancellation
-    )
-    {
-        var queues = groups.Where(group => group.Standings is not null).ToList();
-        return SumAsync(queues, lags.TakeAsync(queues.ConvertAll(AtFirstJobs), image, cancellation), others);
-    }
+    ) => SumAsync(queues, lags.TakeAsync([.. queues.Select(AtFirstJobs)], image, cancellation));
 
     /// <summary>The led partitions in which the log has deleted a job that a group's state still lists.</summary>
     public IEnumerable<TopicIdPartition> Overtaken(GroupFigures group) =>
@@ -35,11 +32,7 @@ public sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsync
 
     public ValueTask DisposeAsync() => lags.DisposeAsync();
 
-    private static async ValueTask<List<QueueRisk>> SumAsync(
-        List<GroupFigures> queues,
-        ValueTask<LagSnapshot> taking,
-        GroupCounters others
-    )
+    private async ValueTask<List<QueueRisk>> SumAsync(IReadOnlyList<GroupFigures> queues, ValueTask<LagSnapshot> taking)
     {
         var behind = await taking.ConfigureAwait(false);
         var risks =
@@ -86,4 +79,4 @@ public sealed class QueueRisks(PartitionSet partitions, GroupLags lags) : IAsync
 
 /// <param name="HeadroomSeconds">The time until retention may delete a job that is unfinished or dead. Null if it will not.</param>
 /// <param name="AgeSeconds">The time since that job arrived.</param>
-public sealed record QueueRisk(string Group, string Topic, long Dead, double? HeadroomSeconds, double? AgeSeconds);
+internal sealed record QueueRisk(string Group, string Topic, long Dead, double? HeadroomSeconds, double? AgeSeconds);
