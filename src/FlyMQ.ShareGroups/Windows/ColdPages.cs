@@ -107,6 +107,15 @@ public sealed class ColdPages(long stateEpoch)
         _wokenInStore.Remove(job.First);
     }
 
+    /// <summary>Takes in that a job is finished. If it has just woken, the store that says so takes it out of its cold page.</summary>
+    public void NoteFinished(long offset)
+    {
+        if (_woken.Count + _wokenInStore.Count > 0 && (_woken.Remove(offset) | _wokenInStore.Remove(offset)))
+        {
+            _stale.Add(SharePageValue.ColdNumberOf(offset));
+        }
+    }
+
     /// <summary>True if a job of a key lies below an offset.</summary>
     public bool HasEarlier(ulong keyHash, long offset) =>
         _keys is not null && _keys.FirstOf(keyHash, stackalloc long[1]) is [var first] && first < offset;

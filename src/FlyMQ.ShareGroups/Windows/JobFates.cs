@@ -172,6 +172,7 @@ public sealed class JobFates(WindowState state, ShareCounters counters)
     {
         record.State = RecordState.Finished;
         state.Changes.NoteChange(ref record);
+        state.Cold.NoteFinished(record.Offset);
         if (record.KeyHash != 0 && !record.Has(RecordMarks.Keyed))
         {
             // It has woken, and never reached its key's queue.
