@@ -106,6 +106,7 @@ public sealed record CreateMirror(
 /// <param name="Retry">Topics whose stopped partitions try again. One that was deleted here is copied anew.</param>
 /// <param name="Schemas">True takes them from the source's brokers, unless a registry is named. False forgets that registry.</param>
 /// <param name="SchemasFrom">Replaces the registry's address and credentials together.</param>
+/// <param name="AcceptRestore">Follows a source that was restored from a backup, with its older rules, users, schemas and offsets.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ChangeMirror(
     MirrorSource? Source = null,
@@ -118,7 +119,8 @@ public sealed record ChangeMirror(
     IReadOnlyList<string>? Retry = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Schemas = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MirrorRegistry? SchemasFrom = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Users = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Users = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AcceptRestore = false
 );
 
 /// <summary>What a new mirror copies.</summary>

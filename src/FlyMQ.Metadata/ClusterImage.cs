@@ -93,6 +93,8 @@ public sealed record ClusterImage
     /// <summary>What promotions have taken over from their sources, the newest last.</summary>
     public ImmutableList<Handover> Handovers { get; init; } = [];
 
+    public ClusterHistory History { get; internal init; } = ClusterHistory.None;
+
     public DeletedTopics Deleted { get; internal init; } = DeletedTopics.None;
 
     public RecentCommands Recent { get; init; } = RecentCommands.None;

@@ -135,6 +135,8 @@ public sealed class ImageEdit(ClusterImage image)
 
     public void SetLeftAcls(ImmutableSortedDictionary<AclRule, string> left) => Image = Image with { LeftAcls = left };
 
+    public void SetHistory(ClusterHistory history) => Image = Image with { History = history };
+
     public void SetHandovers(ImmutableList<Handover> handovers) => Image = Image with { Handovers = handovers };
 
     public void SetAuditHead(int nodeId, AuditHead head) => Image = Image with { AuditHeads = Image.AuditHeads.SetItem(nodeId, head) };

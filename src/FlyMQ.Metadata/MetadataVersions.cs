@@ -38,6 +38,9 @@ public static class MetadataVersions
     /// <summary>The users that follow a mirror's source, and what a mirror remembers of its rules and quotas.</summary>
     public const short MirroredAccess = DeadJobs;
 
+    /// <summary>The runs of a cluster, a mirror's mark of its source, and the source's epochs of compacted copies.</summary>
+    public const short Histories = DeadJobs;
+
     /// <summary>The lowest level whose stored data a node reads.</summary>
     public const short Oldest = FixedNodes;
 

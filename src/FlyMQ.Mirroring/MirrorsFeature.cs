@@ -53,7 +53,7 @@ public sealed class MirrorsFeature : IFeature
     {
         var (metadata, time) = (Core.Node.Metadata, Core.Node.Time);
         apis.Wrap<MetadataRequest, MetadataResponse>(inner => new SchemaTellingHandler(
-            new CopyTellingHandler(inner, metadata),
+            new HistoryTellingHandler(new CopyTellingHandler(inner, metadata), metadata, time),
             metadata,
             time
         ));

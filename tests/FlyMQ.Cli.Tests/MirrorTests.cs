@@ -105,6 +105,7 @@ public sealed class MirrorTests(SharedBroker source) : IAsyncLifetime
         Assert.Equal(["there"], _target.Values("taken"));
         await _target.RunAsync("topics delete taken --yes");
         await _target.RunAsync("mirror retry old --topic taken");
+        await _target.RunAsync("mirror update old --accept-restore");
         await UntilAsync("mirror status old --partitions", "taken 0 2 2 0 0s -");
         Assert.Equal(["anew", "and more"], _target.Values("taken"));
     }

@@ -3,6 +3,7 @@ using FlyMQ.Admin.Routing;
 using FlyMQ.Broker.Requests.Authorization;
 using FlyMQ.Metadata.Acls;
 using FlyMQ.Mirroring.Schemas;
+using FlyMQ.Mirroring.Source;
 
 namespace FlyMQ.Admin.Mirrors;
 
@@ -112,6 +113,7 @@ internal sealed class MirrorView(AdminCall call)
             or "round_failed"
             or "savepoint_moved"
             or "schemas"
+            or SourceHistory.WentBack
             or SchemaRules.Hidden
             or "visibility" => true,
             _ => SeesAll,

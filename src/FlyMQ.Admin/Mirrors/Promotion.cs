@@ -216,7 +216,8 @@ internal sealed class Promotion
         var behind = PromotionRules.WaitingFor(_topics, before, new(await EndsAsync(), groups), copied);
         behind.AddRange(PromotionRules.WaitingForOutput(output, copied));
         behind.AddRange(PromotionRules.WaitingForProof(await source.SavepointsAsync(_topics, aborted)));
-        if (await SourceHistory.DoubtAsync(Cluster, source, _mirror, aborted) is { } doubt && !Findings.MayPass(doubt))
+        var doubt = await SourceHistory.DoubtAsync(Cluster, source, _mirror, Taking.Positions, aborted);
+        if (doubt is { Reason: not Findings.Busy })
         {
             behind.Add(doubt.Reason == SourceHistory.WentBack ? throw Refused(doubt) : doubt);
         }

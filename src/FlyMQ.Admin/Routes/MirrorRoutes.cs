@@ -158,8 +158,15 @@ internal static class MirrorRoutes
             );
         }
 
+        var accepts = body.AcceptRestore && mirror.SourceMark is not null;
+        if (body.AcceptRestore)
+        {
+            var forget = accepts ? new MarkMirrorSource(Guid.NewGuid(), mirror.Id, Mark: null) : null;
+            await MirrorAudit.ChangeAsync(call, mirror.Name, "AcceptRestore", forget, []);
+        }
+
         var isSame = settings == mirror.Settings;
-        if (body with { Retry = null } != new ChangeMirror())
+        if (body with { Retry = null, AcceptRestore = false } != new ChangeMirror())
         {
             var update = isSame ? null : new UpdateMirror(Guid.NewGuid(), mirror.Id, mirror.Revision, settings);
             await MirrorAudit.ChangeAsync(call, mirror.Name, "Alter", update, changes);
@@ -169,7 +176,7 @@ internal static class MirrorRoutes
             body == new ChangeMirror(Paused: true) ? "paused"
             : body == new ChangeMirror(Paused: false) ? "resumed"
             : "changed";
-        return isSame && retried.Count == 0
+        return isSame && retried.Count == 0 && !accepts
             ? call.Unchanged($"The mirror {mirror.Name} {StateOf(done)}")
             : call.Changed($"The mirror {mirror.Name}", done);
 

@@ -138,6 +138,10 @@ internal static class MirrorCommands
         var noAcls = Inputs.Flag("--no-acls", "Copies no more access rules.");
         var noUsers = Inputs.Flag("--no-users", "Copies no more users.");
         var noQuotas = Inputs.Flag("--no-quotas", "Copies no more quotas.");
+        var acceptRestore = Inputs.Flag(
+            "--accept-restore",
+            "Follows a source that was restored from a backup, with its older rules, users, schemas and offsets."
+        );
         return new(
             "update",
             "Changes a mirror's throttle, patterns, addresses or credentials. What is not named stays.",
@@ -155,6 +159,7 @@ internal static class MirrorCommands
                 noQuotas,
                 .. SchemaOptions.All,
                 Throttle,
+                acceptRestore,
                 Inputs.DryRun,
             ],
             async run =>
@@ -167,7 +172,8 @@ internal static class MirrorCommands
                     ThrottleBytesPerSecond: run.Get(Throttle) is null ? null : Rates.Of(run, Throttle) ?? 0,
                     Users: Either(run, Users, noUsers),
                     Schemas: Either(run, SchemaOptions.On, SchemaOptions.Off),
-                    SchemasFrom: await SchemaOptions.RegistryAsync(run)
+                    SchemasFrom: await SchemaOptions.RegistryAsync(run),
+                    AcceptRestore: run.Get(acceptRestore)
                 );
                 if (run.Get(From) is not null || run.Get(Properties) is not null)
                 {

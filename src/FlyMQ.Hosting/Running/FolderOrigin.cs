@@ -20,7 +20,7 @@ internal static class FolderOrigin
     public static void MarkBackup(IFiles files, string folder) =>
         AtomicFile.Write(files, Path.Combine(folder, FileName), Encoding.UTF8.GetBytes(BackupMark));
 
-    /// <summary>Has a backup give up the bucket, and notes the folder's place. Called before tiering begins.</summary>
+    /// <summary>Has a backup give up the bucket and its history, and notes the folder's place. Called before tiering begins.</summary>
     /// <returns>The image version at which the folder was first seen at this place, if it has had another; else null.</returns>
     /// <exception cref="StartException"/>
     public static async Task<long?> ReviewAsync(
@@ -62,7 +62,7 @@ internal static class FolderOrigin
 
     private static async Task DisownAsync(IMetadataQuorum metadata, CancellationToken cancellation)
     {
-        if (metadata.Image.Tiers is null)
+        if (metadata.Image.Tiers is null && MetadataVersions.Of(metadata.Image) < MetadataVersions.Histories)
         {
             return;
         }
@@ -76,7 +76,7 @@ internal static class FolderOrigin
         if (refusal is not null)
         {
             throw new StartException(
-                $"The folder is a backup, and cannot note that it must leave the bucket alone. Is its disk full? {refusal}"
+                $"The folder is a backup, and cannot note that for the bucket and for mirrors. Is its disk full? {refusal}"
             );
         }
     }

@@ -105,6 +105,7 @@ public static class CommandCodec
             (CommandType.CopyMirroredQuotas, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CopyMirroredQuotas.Read(head.Id, ref r)),
             (CommandType.RetryMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => RetryMirroredTopics.Read(head.Id, ref r)),
             (CommandType.SaveMirroredTopics, 1, _, _, _) => reader.Struct((ref MetadataReader r) => SaveMirroredTopics.Read(head.Id, ref r)),
+            (CommandType.MarkMirrorSource, 1, _, _, _) => reader.Struct((ref MetadataReader r) => MarkMirrorSource.Read(head.Id, ref r)),
             (CommandType.CommitTier, 1, _, _, _) => reader.Struct((ref MetadataReader r) => CommitTier.Read(head.Id, ref r)),
             (CommandType.ReserveCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => ReserveCatalog.Read(head.Id, ref r)),
             (CommandType.AnnounceCatalog, 1, _, _, _) => reader.Struct((ref MetadataReader r) => AnnounceCatalog.Read(head.Id, ref r)),

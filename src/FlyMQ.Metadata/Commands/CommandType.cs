@@ -61,4 +61,5 @@ public enum CommandType
     CopyMirroredUsers = 95,
     CopyMirroredQuotas = 96,
     SaveMirroredTopics = 100,
+    MarkMirrorSource = 101,
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Metadata.Commands;
 
@@ -45,6 +46,8 @@ public sealed record InitializeCluster(Guid Id, Guid ClusterId, ImmutableSortedD
 
     internal override CommandResult Apply(ImageEdit edit)
     {
+        // A single node proposes this before it registers, and its last run must not seem longer by that.
+        ClusterHistory.BeginRun(edit, Id, continues: true);
         var image = edit.Image;
         foreach (var user in image.ClusterId == Guid.Empty ? Users : [])
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Protocol;
 
 namespace FlyMQ.Metadata.Commands;
@@ -77,6 +78,11 @@ public sealed record RegisterBroker(
         var sameLife = previous?.IncarnationId == IncarnationId;
         var epoch = sameLife ? previous!.Epoch : edit.Image.Version;
         var comparesLogs = MetadataVersions.Of(edit.Image) >= MetadataVersions.ComparedLogs;
+        if (!sameLife)
+        {
+            ClusterHistory.BeginRun(edit, Id, continues: true);
+        }
+
         if (previous is not null && !sameLife)
         {
             edit.Put(previous with { Fenced = true });

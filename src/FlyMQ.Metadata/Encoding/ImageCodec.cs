@@ -78,7 +78,8 @@ public static class ImageCodec
                     w.Double(v.Value);
                 });
             });
-            var hasMirrors = !i.Mirrors.IsEmpty || !i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty;
+            var hasHistory = i.History != ClusterHistory.None;
+            var hasMirrors = !i.Mirrors.IsEmpty || !i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty || hasHistory;
             // Nodes compare these bytes, and one of an earlier release writes nothing here.
             if (!ReferenceEquals(i.Schemas, SchemaImage.Empty))
             {
@@ -103,7 +104,7 @@ public static class ImageCodec
                 w.List([.. i.Mirrors.Values], MirrorCodec.Write);
             }
 
-            if (!i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty)
+            if (!i.LeftAcls.IsEmpty || !i.Handovers.IsEmpty || hasHistory)
             {
                 w.List(i.LeftAcls, static (w, left) =>
                 {
@@ -111,6 +112,11 @@ public static class ImageCodec
                     w.Text(left.Value);
                 });
                 w.List(i.Handovers, Handover.Write);
+            }
+
+            if (hasHistory)
+            {
+                w.Struct(i.History, ClusterHistory.Write);
             }
         });
     }
@@ -181,7 +187,7 @@ public static class ImageCodec
             };
             var mirrors = r.List(MirrorCodec.ReadMirror);
             image = image with { LeftAcls = image.LeftAcls.SetItems(r.List(static (ref MetadataReader r) => KeyValuePair.Create(r.Struct(Structures.ReadAcl), r.Text()))) };
-            image = image with { Handovers = [.. r.List(Handover.Read)] };
+            image = image with { Handovers = [.. r.List(Handover.Read)], History = r.Struct(ClusterHistory.Read) };
             return mirrors.IsEmpty ? image : image with
             {
                 Mirrors = mirrors.ToImmutableSortedDictionary(m => m.Name, m => m, StringComparer.Ordinal),

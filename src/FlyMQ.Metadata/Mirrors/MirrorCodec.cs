@@ -57,24 +57,30 @@ internal static class MirrorCodec
             w.Text(ended.Key);
             w.Int((int)ended.Value);
         });
-        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
+        var hasAccess = !mirror.Access.IsEmpty || mirror.SourceMark is not null;
+        if (!mirror.Acls.IsEmpty || !mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || hasAccess)
         {
             writer.List(mirror.Acls, Structures.Acl);
         }
 
-        if (!mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
+        if (!mirror.Promoted.IsEmpty || !mirror.Subjects.IsEmpty || hasAccess)
         {
             writer.List(mirror.Promoted, PromotedTopic.Write);
         }
 
-        if (!mirror.Subjects.IsEmpty || !mirror.Access.IsEmpty)
+        if (!mirror.Subjects.IsEmpty || hasAccess)
         {
             writer.List(mirror.Subjects, static (w, name) => w.Text(name));
         }
 
-        if (!mirror.Access.IsEmpty)
+        if (hasAccess)
         {
             writer.Struct(mirror.Access, MirroredAccess.Write);
+        }
+
+        if (mirror.SourceMark is { } mark)
+        {
+            writer.Struct(mark, HistoryMark.Write);
         }
     }
 
@@ -93,6 +99,7 @@ internal static class MirrorCodec
                 .List(static (ref MetadataReader r) => r.Text())
                 .ToImmutableSortedSet(StringComparer.Ordinal),
             Access = reader.AtEnd ? MirroredAccess.None : reader.Struct(MirroredAccess.Read),
+            SourceMark = reader.AtEnd ? null : reader.Struct(HistoryMark.Read),
         };
 
     public static void Write(MetadataWriter writer, MirroredTopic topic)
@@ -128,6 +135,10 @@ internal static class MirrorCodec
         writer.Text(partition.Stop?.Text);
         writer.Text(partition.Warning);
         writer.Bool(partition.IsPromoted);
+        if (partition.SourceEpoch is { } epoch)
+        {
+            writer.Int(epoch);
+        }
     }
 
     public static MirroredPartition ReadPartition(ref MetadataReader reader)
@@ -138,6 +149,7 @@ internal static class MirrorCodec
             Stop = text is null ? null : new MirrorStop(kind, text),
             Warning = reader.TextOrNull(),
             IsPromoted = reader.Bool(),
+            SourceEpoch = reader.AtEnd ? null : reader.Int32(),
         };
     }
 

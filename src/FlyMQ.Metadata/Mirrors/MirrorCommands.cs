@@ -171,7 +171,15 @@ public sealed record RetryMirroredTopics(Guid Id, Guid MirrorId, ImmutableArray<
         {
             if (topic?.Mirror is { IsPromoting: false } mark && mark.Mirror == mirror.Name)
             {
-                edit.Put(topic with { Mirror = mark with { Partitions = mark.Partitions.Clear() } });
+                // An epoch that has proved nothing may be of another history than the one that is accepted now.
+                var epochs =
+                    from known in mark.Partitions
+                    where known.Value is { SourceEpoch: not null, Warning: not MirroredPartition.Unproven }
+                    select KeyValuePair.Create(
+                        known.Key,
+                        new MirroredPartition { SourceEpoch = known.Value.SourceEpoch }
+                    );
+                edit.Put(topic with { Mirror = mark with { Partitions = epochs.ToImmutableSortedDictionary() } });
             }
         }
 

@@ -38,6 +38,9 @@ public sealed record MirrorImage(Guid Id, string Name, string SourceClusterId, M
 
     public MirroredAccess Access { get; init; } = MirroredAccess.None;
 
+    /// <summary>The state of the source that has the metadata which was taken from it. Null unless that tells its history.</summary>
+    public HistoryMark? SourceMark { get; init; }
+
     /// <summary>The memory that it takes, about. It counts in <see cref="ClusterImage.ConfigBytes"/>.</summary>
     public long Bytes =>
         Overhead

@@ -39,6 +39,12 @@ public sealed record MirroredPartition
 
     /// <summary>Its abort markers are committed, and it takes producers.</summary>
     public bool IsPromoted { get; init; }
+
+    /// <summary>
+    /// For a compacted topic, a leader epoch of the source whose log begins with all that is here. It is stored before a
+    /// batch of it is appended, so that any later leader can have the source judge it. It needs <see cref="MetadataVersions.Histories"/>.
+    /// </summary>
+    public int? SourceEpoch { get; init; }
 }
 
 /// <param name="Text">A sentence for the operator, with the offsets.</param>

@@ -10,7 +10,7 @@ namespace FlyMQ.Metadata.Mirrors;
 public sealed record MirrorReport(TopicIdPartition Id, LeaderEpoch LeaderEpoch, MirroredPartition News);
 
 /// <summary>
-/// Leaders tell of stops, warnings and finished promotions. The report of a topic's last promoted partition takes the
+/// Leaders tell of stops, warnings, the source's epochs and finished promotions. The report of a topic's last promoted partition takes the
 /// topic out of its mirror. A report that no longer counts is passed over.
 /// </summary>
 public sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorReport> Reports) : MetadataCommand(Id)
@@ -74,6 +74,7 @@ public sealed record ReportMirroredPartitions(Guid Id, ImmutableArray<MirrorRepo
                 ? news.Warning ?? known.Warning
                 : known.Warning,
             IsPromoted = known.IsPromoted || (news.IsPromoted && mark.IsPromoting),
+            SourceEpoch = news.SourceEpoch > (known.SourceEpoch ?? -1) ? news.SourceEpoch : known.SourceEpoch,
         };
         return merged == known ? mark : mark with { Partitions = mark.Partitions.SetItem(report.Id.Partition, merged) };
     }

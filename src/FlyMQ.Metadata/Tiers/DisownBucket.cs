@@ -1,11 +1,12 @@
 using FlyMQ.Metadata.Commands;
 using FlyMQ.Metadata.Encoding;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Metadata.Tiers;
 
 /// <summary>
 /// The cluster is a copy, and its original may still run. So every catalog in the bucket is a stranger's until an
-/// adoption. It needs <see cref="MetadataVersions.Backups"/>.
+/// adoption, and the original's mirrors take it for restored. It needs <see cref="MetadataVersions.Backups"/>.
 /// </summary>
 public sealed record DisownBucket(Guid Id) : MetadataCommand(Id)
 {
@@ -26,6 +27,7 @@ public sealed record DisownBucket(Guid Id) : MetadataCommand(Id)
     internal override CommandResult Apply(ImageEdit edit)
     {
         Disown(edit);
+        ClusterHistory.BeginRun(edit, Id, continues: false);
         return CommandResult.Ok;
     }
 }

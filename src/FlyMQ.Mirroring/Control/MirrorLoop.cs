@@ -28,9 +28,14 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
     private const int RestOfRegistry = 20;
 
     private readonly MirrorControlEvents _events = new(cluster.Node.Loggers.CreateLogger("FlyMQ.Mirrors"));
+    private readonly DoubtLimit _ofMetadata = new(cluster.Node.Time),
+        _ofPositions = new(cluster.Node.Time);
     private SourceCluster? _source;
     private OffsetHold<List<SourceGroup>>? _hold;
     private GoneGroups? _gone;
+
+    // The schemas and keys here that the source's mark covers, by reference. Records wait for new schemas, so those are marked later.
+    private (object?, object?) _marked;
     private long _revision = -1;
     private Round _comparison = Round.Due,
         _offsets = Round.Due;
@@ -135,6 +140,12 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
             return 0;
         }
 
+        if (_source is null)
+        {
+            _ofMetadata.Reset();
+            _ofPositions.Reset();
+        }
+
         // The offsets wait for a source that has proved its id.
         var source = _source ?? MirrorSources.Open(before, cluster);
         _source = null;
@@ -157,7 +168,15 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
 
         var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
         var changes = new MirrorChanges(cluster, mirror, findings, stopping);
-        var mayTake = !comparison.HasChanges || await IsSoundAsync(mirror, findings);
+        var taken = ((object)image.Schemas, (object)image.Configs);
+        var doubt = await DoubtAsync(
+            mirror,
+            comparison.HasChanges ? Taking.Metadata
+                : taken == _marked ? Taking.Nothing
+                : Taking.Done
+        );
+        _marked = doubt is null ? taken : _marked;
+        var mayTake = _ofMetadata.Allows(doubt, findings) || !comparison.HasChanges;
         await (mayTake ? changes.MakeAsync(comparison) : Task.CompletedTask);
         await changes.StopRecreatedAsync(comparison.Topics);
         var partitions = source.Topics.Values.Sum(topic => (long)topic.Partitions.Count);
@@ -165,8 +184,8 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
         return (int)Math.Clamp(pauseMs, changes.HasFailed ? FailureMs : 0, LongestComparisonMs);
     }
 
-    private Task<bool> IsSoundAsync(MirrorImage mirror, Findings findings) =>
-        SourceHistory.IsSoundAsync(cluster, _source, mirror, findings, stopping);
+    private Task<MirrorFinding?> DoubtAsync(MirrorImage mirror, Taking taking) =>
+        SourceHistory.DoubtAsync(cluster, _source, mirror, taking, stopping);
 
     private async Task<int> CopySchemasAsync(SchemaFollower follower, Findings findings)
     {
@@ -198,13 +217,19 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
         _hold ??= new(cluster, stopping);
         var released = await _hold.ReleaseAsync(groups, _source!, mirror, findings);
         _comparison = _hold.HasMetNewPartitions ? _comparison with { PauseMs = 0 } : _comparison;
-        if ((groups.Count == 0 && released is null or []) || await IsSoundAsync(mirror, findings))
+        var doubt = groups.Count == 0 && released is null or [] ? null : await DoubtAsync(mirror, Taking.Positions);
+        if (_ofPositions.Allows(doubt, findings))
         {
             await copy.WriteAsync(released ?? groups, areHeld: released is null);
         }
 
         _gone ??= new(cluster, name, stopping);
-        await _gone.DropAsync(groups, copy, () => IsSoundAsync(mirror, findings), findings);
+        await _gone.DropAsync(
+            groups,
+            copy,
+            () => SourceHistory.IsSoundAsync(cluster, _source, mirror, Taking.Positions, findings, stopping),
+            findings
+        );
         _groups = [.. groups.Select(group => group.Id)];
         _answeredAt = findings.Problems.Count == 0 && released is not null ? _hold.ReleasedReadAt : _answeredAt;
         var read = groups.Sum(group => (long)group.Offsets.Count) + topics.Sum(topic => (long)topic.Partitions.Length);

@@ -4,8 +4,6 @@ using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Mirroring.Rules;
 using FlyMQ.Mirroring.Source;
 using FlyMQ.Partitions;
-using FlyMQ.Protocol;
-using FlyMQ.Protocol.Messages.Cluster;
 using Ends = System.Collections.Generic.Dictionary<(string Topic, int Partition), long>;
 
 namespace FlyMQ.Mirroring.Control;
@@ -73,36 +71,17 @@ public static class SavepointReads
         CancellationToken cancellation
     )
     {
-        await RequireNoneHiddenAsync(source, [.. own.Select(t => t.Name).Except(source.Topics.Keys)], cancellation);
-        var ends = await source.ReachableEndsAsync(own, cancellation);
-        return ends.Concat(await source.OffsetsAsync(coming, ListOffsetsTimestamp.Latest, cancellation)).ToDictionary();
-    }
-
-    /// <summary>A list of all topics leaves out those that the user may not describe. They take records, unlike deleted ones.</summary>
-    private static async Task RequireNoneHiddenAsync(
-        SourceCluster source,
-        List<string> unlisted,
-        CancellationToken cancellation
-    )
-    {
-        if (unlisted.Count == 0)
-        {
-            return;
-        }
-
-        var request = new MetadataRequest
-        {
-            Topics = [.. unlisted.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
-            AllowAutoTopicCreation = false,
-        };
-        var answer = await source.AskAnyAsync(request, cancellation);
-        if (answer.Topics.Find(topic => topic.ErrorCode == ErrorCode.TopicAuthorizationFailed) is { } hidden)
+        // Such a topic takes records, unlike a deleted one.
+        if (await source.FirstHiddenAsync(own.Select(topic => topic.Name), cancellation) is { } hidden)
         {
             throw new RefusedException(
                 Refusal.Authorization,
-                $"The groups' offsets wait, because the mirror's user may not describe {hidden.Name}, which may have their output. "
+                $"The groups' offsets wait, because the mirror's user may not describe {hidden}, which may have their output. "
                     + "Give it that right, or delete the topic here."
             );
         }
+
+        var ends = await source.ReachableEndsAsync(own, cancellation);
+        return ends.Concat(await source.OffsetsAsync(coming, ListOffsetsTimestamp.Latest, cancellation)).ToDictionary();
     }
 }

@@ -64,6 +64,7 @@ internal sealed class LedMirror(
                 }
 
                 copy.IsUnproven = known.Warning == MirroredPartition.Unproven;
+                copy.FollowEpoch(known.SourceEpoch, canStore: MetadataVersions.Of(image) >= MetadataVersions.Histories);
                 copies.Add(id, copy);
                 if (isActive)
                 {

@@ -164,6 +164,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
         else
         {
             // The source may not know the epoch. The next cursor asks without one.
+            copy.NoteUnknownEpoch();
             Fail(ErrorText(ErrorCode.OffsetOutOfRange));
         }
     }
@@ -287,7 +288,7 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
             return true;
         }
 
-        if (fetcher.JudgesEpochs && copy.TakeLastEpoch(_end) is { } epoch)
+        if (fetcher.JudgesEpochs && copy.EpochUpTo(_end) is { } epoch)
         {
             // The source judges the epoch with the next fetch, and nothing is appended before that.
             _lastEpoch = epoch;
@@ -354,6 +355,11 @@ internal sealed class MirrorCursor(MirroredCopy copy, MirrorFetcher fetcher, Gui
             }
 
             (lastEpoch, timestampMs) = (Math.Max(-1, header.LeaderEpoch.Value), header.MaxTimestamp);
+        }
+
+        if (!copy.Admits(this, lastEpoch))
+        {
+            return false;
         }
 
         if (batches.IsEmpty && _sourceStart > _end && answer.HighWatermark == _sourceStart.Value)

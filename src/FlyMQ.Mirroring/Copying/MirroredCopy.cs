@@ -32,7 +32,12 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     private long _retryAtMs;
     private long _sourceEnd = -1;
     private long _unprovenFrom;
+
+    // The source's epochs: that of the last batch, and the one that the quorum has.
     private (Offset End, int Epoch)? _last;
+    private int? _storedEpoch;
+    private bool _canStoreEpoch;
+    private bool _isEpochUnknown;
 
     // Times of day: when the source last had no more than this log, and when it had an end that is not reached yet.
     private long _completeAtMs = -1;
@@ -56,7 +61,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
     /// <summary>The source was seen without any record ever, so a later start means that records were missed.</summary>
     public bool WasEmpty => Volatile.Read(ref _sourceEnd) == 0;
 
-    /// <summary>The stop and the warning that the quorum does not have yet.</summary>
+    /// <summary>The stop, the warning and the epoch that the quorum does not have yet.</summary>
     public MirroredPartition News => Volatile.Read(ref _news);
 
     /// <summary>The copy has gone on without a proof, and no operator has accepted that yet.</summary>
@@ -80,7 +85,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
             lock (_gate)
             {
                 return _cursor is null
-                    && _news.Stop is null
+                    && _news is { Stop: null, SourceEpoch: null }
                     && nowMs >= _retryAtMs
                     && view.HighWatermark >= view.EndOffset;
             }
@@ -193,6 +198,7 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
         lock (_gate)
         {
             _last = lastEpoch >= 0 ? (end, lastEpoch) : null;
+            _isEpochUnknown &= lastEpoch < 0;
             partition.SourceEnd = _sourceEnd = Math.Max(sourceEnd, end.Value);
             _lastTimestampMs = timestampMs >= 0 ? timestampMs : _lastTimestampMs;
             _soundAtMs ??= nowMs;
@@ -205,17 +211,56 @@ internal sealed class MirroredCopy(Partition partition, LeaderEpoch epoch, Mirro
         }
     }
 
-    /// <summary>
-    /// The source's epoch of the batch before an end, if an earlier cursor has seen it. It is given once, because the
-    /// source may no longer know it.
-    /// </summary>
-    public int? TakeLastEpoch(Offset end)
+    /// <summary>An epoch that the source has to have up to an end, if its log continues this one. Null if none is known.</summary>
+    public int? EpochUpTo(Offset end)
     {
         lock (_gate)
         {
-            (var last, _last) = (_last, null);
-            return last?.End == end ? last.Value.Epoch : null;
+            return _isEpochUnknown ? null
+                : _last?.End == end ? _last.Value.Epoch
+                : _storedEpoch;
         }
+    }
+
+    /// <summary>The source cannot judge the epoch.</summary>
+    public void NoteUnknownEpoch()
+    {
+        lock (_gate)
+        {
+            _isEpochUnknown = true;
+        }
+    }
+
+    /// <summary>Takes the <see cref="MirroredPartition.SourceEpoch"/> of an image.</summary>
+    public void FollowEpoch(int? stored, bool canStore)
+    {
+        lock (_gate)
+        {
+            (_storedEpoch, _canStoreEpoch) = (stored, canStore);
+        }
+    }
+
+    /// <summary>Whether batches up to an epoch of the source may be appended. If not, the cursor ends until the quorum has it.</summary>
+    public bool Admits(MirrorCursor cursor, int sourceEpoch)
+    {
+        var isCompacted = partition.Log.Config.Compaction is not null;
+        lock (_gate)
+        {
+            // A stored epoch has to move on even if compaction was switched off.
+            if (sourceEpoch <= (_storedEpoch ?? (isCompacted && _canStoreEpoch ? -1 : int.MaxValue)))
+            {
+                return true;
+            }
+
+            if (_cursor == cursor)
+            {
+                EndCursor();
+                _news = _news with { SourceEpoch = sourceEpoch };
+            }
+        }
+
+        wake();
+        return false;
     }
 
     /// <summary>A cursor goes on although nothing shows that the source's log continues this one.</summary>

@@ -117,6 +117,7 @@ public static class ClusterStates
                 "Image.PartitionCount",
                 "Image.ConfigBytes",
                 "Image.AclBytes",
+                "Image.History",
                 "Image.Deleted",
                 "Image.Recent",
             ],

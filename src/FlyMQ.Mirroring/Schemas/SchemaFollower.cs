@@ -220,7 +220,10 @@ public sealed class SchemaFollower(MirrorCluster cluster, string name, Guid id) 
         await changes.ReserveIdsAsync(listing.NextId);
         var rules = new SchemaRules(metadata.Image, mirror, listing, findings);
         var steps = rules.Plan();
-        if (!rules.OnlyAdds && !await SourceHistory.IsSoundAsync(cluster, null, mirror, doubts, cancellation))
+        if (
+            !rules.OnlyAdds
+            && !await SourceHistory.IsSoundAsync(cluster, null, mirror, Taking.Metadata, doubts, cancellation)
+        )
         {
             steps = new SchemaRules(metadata.Image, mirror, listing, findings).PlanIds();
         }

@@ -2,19 +2,36 @@ using FlyMQ.Admin.Contracts;
 using FlyMQ.Metadata;
 using FlyMQ.Metadata.Mirrors;
 using FlyMQ.Mirroring.Control;
+using FlyMQ.Protocol.Messages.Cluster;
 
 namespace FlyMQ.Mirroring.Source;
 
+/// <summary>What a round is about to take from a source.</summary>
+public enum Taking
+{
+    Nothing,
+
+    /// <summary>Nothing, but new schemas or groups' keys may have been taken since the last mark.</summary>
+    Done,
+
+    /// <summary>Topics, configurations, rules, users, quotas or schemas.</summary>
+    Metadata,
+
+    /// <summary>Offsets and jobs. They mean records, so the logs always count.</summary>
+    Positions,
+}
+
 /// <summary>
-/// Finds out whether a source has gone back in time, as to a backup. Its logs show that, and its groups, rules, users, keys
-/// and schemas are then as old as they are. So a round asks this after it has read, and before it changes anything.
+/// Finds out whether a source has gone back in time, as to a backup. A FlyMQ proves the contrary by its
+/// <see cref="ClusterHistory"/>, and for others <see cref="SourceLogs"/> is the only sign. A round asks this after it has
+/// read, and before it changes anything.
 /// </summary>
 public static class SourceHistory
 {
-    /// <summary>A cut is stored, so waiting does not help.</summary>
+    /// <summary>It lasts, so waiting does not help.</summary>
     public const string WentBack = "source_went_back";
 
-    private const string Waits = "The source's offsets, keys, rules, users and schemas wait.";
+    internal const string AllWaits = "The source's offsets, keys, rules, users and schemas wait.";
 
     /// <inheritdoc cref="DoubtAsync"/>
     /// <returns>False, and a problem, if nothing may be taken.</returns>
@@ -22,90 +39,94 @@ public static class SourceHistory
         MirrorCluster cluster,
         SourceCluster? source,
         MirrorImage mirror,
+        Taking taking,
         Findings findings,
         CancellationToken cancellation
     )
     {
-        var doubt = await DoubtAsync(cluster, source, mirror, cancellation);
+        var doubt = await DoubtAsync(cluster, source, mirror, taking, cancellation);
         findings.AddRange(doubt is null ? [] : [doubt], []);
         return doubt is null;
     }
 
+    /// <summary>Also moves the mirror's mark beyond the metadata that is taken.</summary>
     /// <param name="source">It has been refreshed. Null to connect for this call.</param>
     /// <returns>Why nothing may be taken; null if it may.</returns>
     public static async Task<MirrorFinding?> DoubtAsync(
         MirrorCluster cluster,
         SourceCluster? source,
         MirrorImage mirror,
+        Taking taking,
         CancellationToken cancellation
     )
     {
-        var (parts, failure) = (cluster.Node, new Findings());
+        var (metadata, failure) = (cluster.Node.Metadata, new Findings());
+        var known = metadata.Image.Mirrors.GetValueOrDefault(mirror.Name)?.SourceMark;
         MirrorFinding? doubt = null;
-        if (Copying() is [_, ..] topics)
+        await failure.TryAsync(async () =>
         {
-            await failure.TryAsync(async () =>
-            {
-                using var opened = source is null ? MirrorSources.Open(mirror, cluster) : null;
-                await (opened?.RefreshAsync(cancellation) ?? Task.CompletedTask);
-                var asked = source ?? opened!;
-                var copied = await CopiedEnds.AskAsync(cluster, mirror, topics.ConvertAll(t => t.Name), cancellation);
-                // A topic that was deleted or created again says nothing of the rest.
-                var listed = Copying().FindAll(topic => asked.Lists(topic.Name, topic.Mirror!.SourceTopicId));
-                doubt = CutIn(listed)
-                    ?? ShrunkIn(copied, await asked.ReachableEndsAsync(listed, cancellation))
-                    ?? UncomparedIn(listed, copied);
-            });
-        }
-
+            using var opened = source is null ? MirrorSources.Open(mirror, cluster) : null;
+            await (opened?.RefreshAsync(cancellation) ?? Task.CompletedTask);
+            doubt = await JudgeAsync(source ?? opened!);
+        });
         return failure.Problems is [var problem, ..] ? problem : doubt;
 
-        List<TopicImage> Copying()
+        async Task<MirrorFinding?> JudgeAsync(SourceCluster asked)
         {
-            var image = parts.Metadata.Image;
-            var ids = image.Mirrors.GetValueOrDefault(mirror.Name)?.TopicIds ?? [];
-            return [.. ids.Select(id => image.TopicsById[id]).Where(topic => !topic.Mirror!.IsPromoting)];
+            var (present, continues) =
+                MetadataVersions.Of(metadata.Image) >= MetadataVersions.Histories
+                    ? await AskAsync(asked, known, cancellation)
+                    : default;
+            if (known is not null && !continues)
+            {
+                return Restored(mirror.Name);
+            }
+
+            // A later run is marked even if nothing is taken, because a folder is often copied between two runs.
+            var marks =
+                present is not null
+                && taking != Taking.Positions
+                && (taking == Taking.Nothing ? present.Run != known?.Run : present != known);
+            var needsLogs = taking == Taking.Positions || (known is null && (taking == Taking.Metadata || marks));
+            var ofLogs = needsLogs
+                ? await SourceLogs.DoubtAsync(cluster, asked, mirror, isMetadataProven: known is not null, cancellation)
+                : null;
+            if (ofLogs is not null || !marks)
+            {
+                return ofLogs;
+            }
+
+            var result = await metadata.ProposeAsync(
+                new MarkMirrorSource(Guid.NewGuid(), mirror.Id, present),
+                cancellation
+            );
+            return result.IsOk ? null : new(Findings.Busy, $"The source's state cannot be noted. {result.Message}");
         }
     }
 
-    private static MirrorFinding? CutIn(List<TopicImage> topics) =>
-        topics
-            .Where(topic => topic.Mirror!.Partitions.Values.Any(p => p.Stop?.Kind == MirrorStopKind.LogCut))
-            .Select(topic => topic.Name)
-            .Min(StringComparer.Ordinal)
-            is { } name
-            ? new(
-                WentBack,
-                $"The source's log of {name} was cut, so it may have gone back to a backup. {Waits} "
-                    + $"Delete {name} here to follow the source as it is, or keep the copy: promote with --force.",
-                name
-            )
-            : null;
+    private static MirrorFinding Restored(string mirror) =>
+        new(
+            WentBack,
+            $"The source no longer has the state that was copied, so it was probably restored from a backup. {AllWaits} "
+                + $"To follow it as it is, run mirror update {mirror} --accept-restore. Or keep the copy: promote with --force."
+        );
 
-    /// <param name="copied">Asked for before the ends.</param>
-    private static MirrorFinding? ShrunkIn(CopiedEnds copied, Dictionary<(string Topic, int Partition), long> ends) =>
-        ends.Keys.Where(key => copied.Of(key.Topic, key.Partition)?.Copied > ends[key]).Take(1).ToList()
-            is [var (topic, partition)]
-            ? new("log_in_doubt", $"Partition {partition} of {topic} has less at the source than here. {Waits}", topic)
-            : null;
-
-    // A log that was cut may have grown again, which only a leader's proof shows. One that keeps failing holds nothing back
-    // while others are copied.
-    private static MirrorFinding? UncomparedIn(List<TopicImage> topics, CopiedEnds copied)
+    /// <returns>The present mark is null if the source tells no history.</returns>
+    private static async Task<(HistoryMark? Present, bool Continues)> AskAsync(
+        SourceCluster source,
+        HistoryMark? known,
+        CancellationToken cancellation
+    )
     {
-        var leaders = topics
-            .SelectMany(topic =>
-                Enumerable
-                    .Range(0, topic.Partitions.Length)
-                    .Where(index => topic.Mirror![index].Stop is null)
-                    .Select(index => copied.Of(topic.Name, index))
-            )
-            .Where(led => led is not { Copied: 0 })
-            .ToList();
-        return
-            leaders.Exists(led => led is null or { IsFollowing: false, Error: null })
-            || (leaders.Count > 0 && leaders.TrueForAll(led => led!.Error is not null))
-            ? new(Findings.Busy, $"The logs here have not been compared with the source's yet. {Waits}")
-            : null;
+        var request = new MetadataRequest
+        {
+            Topics = [],
+            SeenRun = known?.Run ?? Guid.Empty,
+            SeenVersion = known?.Version ?? 0,
+        };
+        var answer = await source.AskAnyAsync(request, cancellation);
+        return answer.MayBeBehind || answer.ClusterId != source.ClusterId
+            ? throw new IOException("The source's broker cannot confirm that it has its cluster's newest state.")
+            : (answer.PresentVersion < 0 ? null : new(answer.PresentRun, answer.PresentVersion), answer.ContinuesSeen);
     }
 }

@@ -116,26 +116,44 @@ public static class SourceTopics
             throw new IOException($"Partition {index} of {offline} has no leader at the source.");
         }
 
-        var answers = await source.AskEachAsync(
-            led.Select(partitions => partitions.Key),
-            (broker, connection) => connection.AskAsync(RequestOf(led[broker], timestamp), cancellation),
-            failed: null,
-            cancellation
-        );
-        Dictionary<(string, int), ListedOffset> offsets = [];
-        foreach (var topic in answers.SelectMany(answer => answer.Topics))
+        var offsets = await AskLeadersAsync(source, led, timestamp, failed: null, cancellation);
+        foreach (var ((topic, partition), answer) in offsets)
         {
-            foreach (var partition in topic.Partitions)
-            {
-                var action = $"get the offsets of partition {partition.PartitionIndex} of {topic.Name}";
-                RefusedException.ThrowIfError(partition.ErrorCode, action);
-                offsets[(topic.Name, partition.PartitionIndex)] = partition;
-            }
+            RefusedException.ThrowIfError(answer.ErrorCode, $"get the offsets of partition {partition} of {topic}");
         }
 
         return led.SelectMany(partitions => partitions).All(offsets.ContainsKey)
             ? offsets
             : throw new IOException("The source has left partitions out of its answer.");
+    }
+
+    /// <summary>The ends of some topics, without the partitions that have no leader or whose leader fails.</summary>
+    public static async Task<Dictionary<(string Topic, int Partition), long>> AnsweredEndsAsync(
+        this SourceCluster source,
+        IEnumerable<string> topics,
+        CancellationToken cancellation
+    )
+    {
+        var led = ByLeader(source, topics);
+        var ends = await AskLeadersAsync(source, led, ListOffsetsTimestamp.Latest, failed: _ => { }, cancellation);
+        return ends.Where(end => end.Value.ErrorCode == ErrorCode.None).ToDictionary(e => e.Key, e => e.Value.Offset);
+    }
+
+    /// <summary>One of some topics that the source does not list because the mirror's user may not describe it; else null.</summary>
+    public static async Task<string?> FirstHiddenAsync(
+        this SourceCluster source,
+        IEnumerable<string> topics,
+        CancellationToken cancellation
+    )
+    {
+        var unlisted = topics.Except(source.Topics.Keys);
+        var request = new MetadataRequest
+        {
+            Topics = [.. unlisted.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
+            AllowAutoTopicCreation = false,
+        };
+        var told = request.Topics.Count == 0 ? [] : (await source.AskAnyAsync(request, cancellation)).Topics;
+        return told.Find(topic => topic.ErrorCode == ErrorCode.TopicAuthorizationFailed)?.Name;
     }
 
     /// <summary>The ends of the partitions of some mirrored topics that their copies can still reach.</summary>
@@ -202,6 +220,27 @@ public static class SourceTopics
                 topic => topic.Key,
                 topic => topic.SelectMany(t => t.Partitions).Where(p => !p.IsFutureKey).Sum(p => p.PartitionSize)
             );
+    }
+
+    private static async Task<Dictionary<(string Topic, int Partition), ListedOffset>> AskLeadersAsync(
+        SourceCluster source,
+        ILookup<int, (string Topic, int Partition)> led,
+        long timestamp,
+        Action<Exception>? failed,
+        CancellationToken cancellation
+    )
+    {
+        var answers = await source.AskEachAsync(
+            led.Select(partitions => partitions.Key),
+            (broker, connection) => connection.AskAsync(RequestOf(led[broker], timestamp), cancellation),
+            failed,
+            cancellation
+        );
+        return answers
+            .SelectMany(answer => answer.Topics)
+            .SelectMany(topic => topic.Partitions, (topic, p) => (Id: (topic.Name, p.PartitionIndex), Offset: p))
+            .DistinctBy(partition => partition.Id)
+            .ToDictionary(partition => partition.Id, partition => partition.Offset);
     }
 
     private static ILookup<int, (string Topic, int Partition)> ByLeader(

@@ -106,14 +106,21 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_epoch_proves_the_log_once_the_source_has_compacted_the_last_batch_away(bool isCut)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task The_epoch_proves_the_log_once_the_source_has_compacted_the_last_batch_away(
+        bool isCut,
+        bool hasNewLeader
+    )
     {
         _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(4, At(1, "b", "c")));
-        await _target.MirrorAsync(_source);
+        await _target.MirrorAsync(_source, ("cleanup.policy", hasNewLeader ? "compact" : "delete"));
         await _target.ReachesAsync(3);
         await _target.PauseAsync();
+        await _target.SettledAsync(_target.Partition.Id.TopicId);
+        await (hasNewLeader ? _target.BeginNewLifeAsync() : Task.CompletedTask);
         _source.Log = new(InEpoch(4, At(0, "a")), InEpoch(5, At(3, "d"))) { EpochEnd = isCut ? 1 : null };
         await _target.ResumeAsync();
 
@@ -125,7 +132,8 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         else
         {
             await _target.ReachesAsync(4);
-            Assert.Equal(MirroredPartition.Sound, _target.Mark![0]);
+            await UntilAsync(() => _target.Figures!.IsCompared, "the comparison");
+            Assert.Equal((null, null), (_target.Mark![0].Stop, _target.Mark[0].Warning));
         }
     }
 
@@ -228,7 +236,7 @@ public sealed class MirrorOfScriptedSourceTests : IAsyncLifetime
         await _target.MirrorAsync(_source, ("cleanup.policy", "compact"), ("delete.retention.ms", "0"));
         await _target.ReachesAsync(5);
         await _target.PauseAsync();
-        Assert.Equal(MirroredPartition.Sound, _target.Mark![0]);
+        Assert.Null(_target.Mark![0].Warning);
 
         _source.Log = new(At(4, "b"), At(9, "c"));
         await _target.ResumeAsync();

@@ -23,6 +23,49 @@ public sealed class MirrorCommandTests
     private TopicImage Orders => _image.Topics["orders"];
 
     [Fact]
+    public void A_history_has_the_marks_of_its_last_runs_and_none_that_a_restore_has_lost()
+    {
+        _image = _image with { Features = _image.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Latest) };
+        var (backup, early) = (_image, Mark());
+        Mirror("late");
+        var lost = Mark();
+        Restart();
+        var ofLostRun = Mark();
+        Assert.Equal([true, true, true], Verdicts());
+
+        _image = backup;
+        for (var starts = 0; starts < 256; starts++)
+        {
+            Restart();
+            Assert.Equal([true, false, false], Verdicts());
+        }
+
+        Restart();
+        Assert.Equal([false, false, false], Verdicts());
+
+        HistoryMark Mark() => new(_image.History.Run, _image.Version);
+
+        void Restart() => Apply(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
+
+        List<bool> Verdicts() => [.. new[] { early, lost, ofLostRun }.Select(m => ClusterHistory.Continues(_image, m))];
+    }
+
+    [Fact]
+    public void The_sources_epoch_never_falls_and_outlasts_a_retry_unless_it_has_proved_nothing()
+    {
+        Report(0, new() { SourceEpoch = 5, Stop = new(MirrorStopKind.LogCut, "cut") });
+        Report(0, new() { SourceEpoch = 4 });
+        Report(1, new() { SourceEpoch = 5, Warning = MirroredPartition.Unproven });
+
+        Apply(new RetryMirroredTopics(Guid.NewGuid(), MirrorId, ["orders"]));
+
+        Assert.Equal(
+            (new MirroredPartition { SourceEpoch = 5 }, MirroredPartition.Sound),
+            (Orders.Mirror![0], Orders.Mirror[1])
+        );
+    }
+
+    [Fact]
     public void A_mirror_back_takes_for_copies_only_the_rules_that_its_source_has_taken_over()
     {
         var taken = new AclRule(

@@ -28,6 +28,13 @@ public sealed partial class MetadataRequest
     [Since(9), Tag(10_002), Ignorable]
     public string CopiesOf { get; set; } = "";
 
+    /// <summary>FlyMQ's own: a mirror asks whether the cluster has come from this version in <see cref="SeenRun"/>. Kafka skips it.</summary>
+    [Since(9), Tag(10_003), Ignorable]
+    public long SeenVersion { get; set; } = -1;
+
+    [Since(9), Tag(10_004), Ignorable]
+    public Guid SeenRun { get; set; }
+
     public sealed partial class MetadataRequestTopic
     {
         [Since(10), Ignorable]
@@ -67,6 +74,20 @@ public sealed partial class MetadataResponse
     /// <summary>FlyMQ's own: the answer to <see cref="MetadataRequest.CopiesOf"/>, among <see cref="Topics"/>.</summary>
     [Since(9), Tag(10_002)]
     public List<string> Copies { get; set; } = [];
+
+    /// <summary>FlyMQ's own, like the next three: the answer to <see cref="MetadataRequest.SeenVersion"/>.</summary>
+    [Since(9), Tag(10_003)]
+    public long PresentVersion { get; set; } = -1;
+
+    [Since(9), Tag(10_004)]
+    public Guid PresentRun { get; set; }
+
+    [Since(9), Tag(10_005)]
+    public bool ContinuesSeen { get; set; }
+
+    /// <summary>The quorum has not answered, so the broker may be behind.</summary>
+    [Since(9), Tag(10_006)]
+    public bool MayBeBehind { get; set; }
 
     public sealed partial class MetadataResponseBroker
     {

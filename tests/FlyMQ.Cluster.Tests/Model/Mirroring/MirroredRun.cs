@@ -210,6 +210,11 @@ internal sealed class MirroredRun(SimulatedCluster cluster)
 
     private bool HasStopped(Ledger ledger)
     {
+        if (cluster.Settings.Compaction is not null && Mark?[ledger.Partition].Warning == MirroredPartition.Unproven)
+        {
+            ledger.Fail("A compacted copy has gone on without a proof.");
+        }
+
         if (Mark?[ledger.Partition].Stop is not { } stop)
         {
             return false;

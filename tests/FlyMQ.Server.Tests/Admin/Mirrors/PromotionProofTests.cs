@@ -1,5 +1,6 @@
 using System.Net;
 using FlyMQ.Admin.Contracts;
+using FlyMQ.Protocol;
 using FlyMQ.Server.Tests.Buckets;
 using FlyMQ.TestKit.Wire;
 using Wire = FlyMQ.TestKit.Wire.Client;
@@ -91,36 +92,24 @@ public sealed class PromotionProofTests
     }
 
     [Fact]
+    public async Task A_new_leader_proves_a_log_whose_last_batch_the_source_has_compacted_away()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        await CompactWhileCopyIsDownAsync(both, both.Source.Guarded);
+
+        await both.Copy.StartAsync();
+
+        await both.CommittedAsync("shop", 2);
+        Assert.Empty(await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0)));
+    }
+
+    [Fact]
     public async Task A_log_that_turns_out_unproven_during_the_wait_needs_force_and_gives_no_offsets()
     {
         await using var both = await TwoBrokers.StartAsync();
         var (source, copy) = (both.Source, both.Copy);
-        await source.StopAsync();
-        await source.StartAsync(("storage.cleaner_backoff_ms", "20"));
-        await source.CreateAsync(
-            "prices",
-            1,
-            ("cleanup.policy", "compact"),
-            ("segment.ms", "1"),
-            ("min.cleanable.dirty.ratio", "0")
-        );
-        // The first batch of a leader epoch leaves its header.
-        await WriteAsync();
-        await WriteAsync();
-        await source.Kafka.CommitAsync("shop", "prices", 1);
-        await both.MirrorAsync();
-        await both.CopiedAsync(2);
-        await both.CommittedAsync("shop", 1);
-        await copy.StopAsync();
-        await Until.TrueAsync(
-            async () =>
-            {
-                await WriteAsync();
-                return source.Kafka.Read("prices", 0, 1)[0].Offset > 1;
-            },
-            "the compaction"
-        );
-        await source.Kafka.CommitAsync("shop", "prices", 2);
+        await using var proxy = new OldKafkaProxy(source.GuardedPort) { Newest = { [ApiKey.Fetch] = 11 } };
+        await CompactWhileCopyIsDownAsync(both, proxy.Address);
         await source.AllowAsync(new AclInfo("User:mirror", "Topic", "prices", "Read") { Permission = "Deny" });
         await copy.StartAsync();
 
@@ -137,9 +126,6 @@ public sealed class PromotionProofTests
         await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(Retry: ["prices"]));
         await both.CommittedAsync("shop", 2);
         Assert.Empty(await both.PromoteAsync(new PromoteMirror(QuietSeconds: 0)));
-
-        Task WriteAsync() =>
-            source.Kafka.ProduceAsync("prices", [(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "key", "1")]);
     }
 
     [Fact]
@@ -251,5 +237,43 @@ public sealed class PromotionProofTests
             ["t.again 3", "t.new 3", "t.open 2", "t.plain 4"],
             status.Problems.Select(problem => $"{problem.Topic} {problem.Summary.Split(' ')[3]}")
         );
+    }
+
+    /// <summary>Leaves the group <c>shop</c> at offset 1 here, and at 2 at the source.</summary>
+    private static async Task CompactWhileCopyIsDownAsync(TwoBrokers both, string advertised)
+    {
+        var source = both.Source;
+        await source.StopAsync();
+        await source.StartAsync(
+            ("storage.cleaner_backoff_ms", "20"),
+            ("advertised_listeners", $"guarded={advertised}")
+        );
+        await source.CreateAsync(
+            "prices",
+            1,
+            ("cleanup.policy", "compact"),
+            ("segment.ms", "1"),
+            ("min.cleanable.dirty.ratio", "0")
+        );
+        // The first batch of a leader epoch leaves its header.
+        await WriteAsync();
+        await WriteAsync();
+        await source.Kafka.CommitAsync("shop", "prices", 1);
+        await both.MirrorAsync();
+        await both.CopiedAsync(2);
+        await both.CommittedAsync("shop", 1);
+        await both.Copy.StopAsync();
+        await Until.TrueAsync(
+            async () =>
+            {
+                await WriteAsync();
+                return source.Kafka.Read("prices", 0, 1)[0].Offset > 1;
+            },
+            "the compaction"
+        );
+        await source.Kafka.CommitAsync("shop", "prices", 2);
+
+        Task WriteAsync() =>
+            source.Kafka.ProduceAsync("prices", [(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "key", "1")]);
     }
 }

@@ -1,4 +1,5 @@
 using FlyMQ.Admin.Contracts;
+using FlyMQ.Hosting.Running;
 using FlyMQ.Server.Tests.Admin.Queues;
 using FlyMQ.Server.Tests.Admin.Routes;
 using FlyMQ.TestKit.Wire;
@@ -32,10 +33,7 @@ public sealed class RestoredSourceTests
         await Until.TrueAsync(async () => (await StateAsync(copy)).SequenceEqual(newest), "the whole copy");
 
         await (growsWhileCopyIsDown ? copy.StopAsync() : Task.CompletedTask);
-        await source.StopAsync();
-        Array.ForEach(Directory.GetFiles(source.Folder, "*", SearchOption.AllDirectories), File.Delete);
-        CopyFiles(backup.Path, source.Folder);
-        await source.StartAsync();
+        await RestoreAsync(source, backup.Path);
         if (growsWhileCopyIsDown)
         {
             await source.ProduceAsync("jobs", 0, "x", "y", "z");
@@ -45,6 +43,11 @@ public sealed class RestoredSourceTests
         await both.UntilAsync(status =>
             status.Topics[1].State == "stopped" && status.Problems.All(p => p.Reason != "source_unreachable")
         );
+        await both.UntilAsync(status => status.Problems.Any(p => p is { Reason: "source_went_back", Topic: null }));
+        Assert.Equal(newest, await StateAsync(copy));
+
+        // From here on only the logs tell, as with Kafka.
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(AcceptRestore: true));
         // The first id means the same on both sides, and the second is new here.
         await SchemaFollowingTests.RegisterAsync(source, "idle-value", SchemaFollowingTests.Record("f2"));
         var id = await SchemaFollowingTests.RegisterAsync(source, "idle-value", SchemaFollowingTests.Record("f3"));
@@ -55,8 +58,9 @@ public sealed class RestoredSourceTests
 
         Assert.Equal(newest, await StateAsync(copy));
         Assert.Contains("f3", await SchemaFollowingTests.AskAsync(copy, $"GET /schemas/ids/{id}/schema"));
-        var status = await both.UntilAsync(s => s.Problems.Any(p => p.Reason == "source_went_back"));
-        Assert.Equal("jobs", status.Problems.Single(p => p.Reason == "source_went_back").Topic);
+        await both.UntilAsync(status =>
+            status.Problems.Where(p => p.Reason == "source_went_back").Select(p => p.Topic).SequenceEqual(["jobs"])
+        );
         await copy.Api.RefusesAsync(
             "POST mirrors/old/promotion",
             new PromoteMirror(["idle"], QuietSeconds: 0),
@@ -69,6 +73,91 @@ public sealed class RestoredSourceTests
         await both.CommittedAsync("billing", 1);
         await copy.RoundAsync(source);
         Assert.True(await copy.LogsInAsync("ben", Api.Password));
+    }
+
+    [Theory]
+    [InlineData("a copy of the folder")]
+    [InlineData("a copy that has overtaken the original")]
+    [InlineData("a backup")]
+    public async Task A_restore_that_cuts_no_log_is_followed_only_once_it_is_accepted(string kind)
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        using var folder = new TempFolder();
+        var backup = Path.Combine(folder.Path, "backup");
+        await source.CreateAsync("idle", 1);
+        await source.ProduceAsync("idle", 0, "a", "b");
+        await source.AllowAsync(new AclInfo("User:anna", "Topic", "idle", "Read"));
+        await source.Kafka.CommitAsync("billing", "idle", 1);
+        await copy.MirrorAsync(source);
+        await both.CommittedAsync("billing", 1);
+        if (kind == "a backup")
+        {
+            // Only an offset changes after it.
+            FolderBackup.Write(SharedBroker.OptionsOf(source.Folder, []), backup);
+        }
+        else
+        {
+            await source.StopAsync();
+            CopyFiles(source.Folder, backup);
+            await source.StartAsync();
+            await source.Api.AskAsync<AclChange>("DELETE acls?principal=User:anna");
+            await copy.RoundAsync(source);
+        }
+
+        await source.Kafka.CommitAsync("billing", "idle", 2);
+        await both.CommittedAsync("billing", 2);
+        var allowed = await source.AllowedAsync("Read Topic idle");
+
+        var overtakes = kind == "a copy that has overtaken the original";
+        await (overtakes ? copy.StopAsync() : Task.CompletedTask);
+        await RestoreAsync(source, backup);
+        if (overtakes)
+        {
+            for (var rate = 1; rate < 50; rate++)
+            {
+                await source.SetQuotaAsync("carl", rate);
+            }
+
+            await source.StopAsync();
+            await Task.WhenAll(source.StartAsync(), copy.StartAsync());
+        }
+
+        await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "source_went_back"));
+        await copy.Api.RefusesAsync("POST mirrors/old/promotion", new PromoteMirror(QuietSeconds: 2), 409, "restored");
+        Assert.Equal(allowed, await copy.AllowedAsync("Read Topic idle"));
+        Assert.Equal([2], await copy.Kafka.CommittedAsync("billing"));
+
+        await copy.Api.ChangeAsync("PATCH mirrors/old", new ChangeMirror(AcceptRestore: true));
+        await both.CommittedAsync("billing", 1);
+        await copy.RoundAsync(source);
+        Assert.Single(await copy.AllowedAsync("Read Topic idle"));
+        await both.UntilAsync(status => status.Problems.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_lacks_only_a_schema_is_noticed()
+    {
+        await using var both = await TwoBrokers.StartAsync();
+        var (source, copy) = (both.Source, both.Copy);
+        using var folder = new TempFolder();
+        var snapshot = Path.Combine(folder.Path, "snapshot");
+        await copy.MirrorAsync(source);
+        FolderBackup.Write(SharedBroker.OptionsOf(source.Folder, []), snapshot);
+        File.Delete(Path.Combine(snapshot, "origin"));
+        await SchemaFollowingTests.RegisterAsync(source, "orders-value", SchemaFollowingTests.Record("f1"));
+        await Until.TrueAsync(async () => await VersionsAsync(copy) == await VersionsAsync(source), "the schema");
+        var versions = await VersionsAsync(copy);
+        // The next comparison marks the source.
+        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken);
+
+        await RestoreAsync(source, snapshot);
+
+        await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "source_went_back"));
+        Assert.Equal(versions, await VersionsAsync(copy));
+
+        static Task<string> VersionsAsync(Site site) =>
+            SchemaFollowingTests.AskAsync(site, "GET /subjects/orders-value/versions");
     }
 
     [Fact]
@@ -122,6 +211,14 @@ public sealed class RestoredSourceTests
             $"dead {string.Join(' ', (await site.Api.ListAsync<DeadJob>("groups/jobs/dead")).Select(job => job.Offset).Order())}",
             await SchemaFollowingTests.AskAsync(site, "GET /subjects/jobs-value/versions"),
         ];
+
+    private static async Task RestoreAsync(Site site, string backup)
+    {
+        await site.StopAsync();
+        Array.ForEach(Directory.GetFiles(site.Folder, "*", SearchOption.AllDirectories), File.Delete);
+        CopyFiles(backup, site.Folder);
+        await site.StartAsync();
+    }
 
     private static void CopyFiles(string from, string to)
     {
