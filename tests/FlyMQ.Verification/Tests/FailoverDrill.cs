@@ -56,6 +56,7 @@ public sealed class FailoverDrill : IAsyncDisposable
         }
 
         Say(await _second.RunAsync(2, "mirror promote standby --force --yes"));
+        var copiedVersions = await VersionsAsync(_second);
         await using (var shop = Start(_second, "second"))
         {
             await UntilWorkedAsync(shop, "second");
@@ -63,7 +64,7 @@ public sealed class FailoverDrill : IAsyncDisposable
         }
 
         Assert.Equal([1, 1, 1], new[] { OrdersTopic, Clicks, Jobs }.Select(topic => _work.TimesOf(topic, "first 0")));
-        await FailBackAsync(toSecond);
+        await FailBackAsync(toSecond, copiedVersions);
     }
 
     public async ValueTask DisposeAsync()
@@ -98,6 +99,15 @@ public sealed class FailoverDrill : IAsyncDisposable
                 .Select(job => ((int)job!["partition"]!, (long)job["offset"]!))
                 .Order(),
         ];
+
+    private static async Task<int> VersionsAsync(MirrorSite site)
+    {
+        int? versions = null;
+        await MirrorSite.UntilAsync("the schemas", async () =>
+            (versions = (int?)(await site.GetAsync(1, $"subjects/{OrdersTopic}-value"))?["versions"]) is not null
+        );
+        return versions!.Value;
+    }
 
     private static bool IsTiered(MirrorSite site) =>
         ClusterUnderTest.Ids.All(node =>
@@ -250,13 +260,20 @@ public sealed class FailoverDrill : IAsyncDisposable
         }
     }
 
-    private async Task FailBackAsync(string toSecond)
+    private async Task FailBackAsync(string toSecond, int copiedVersions)
     {
         await _first.HealAsync();
         await _second.RunAsync(1, "mirror delete standby --yes");
         foreach (var topic in Topics)
         {
             await _first.RunAsync(1, $"topics delete {topic} --yes");
+        }
+
+        // The site may have died just after a registration.
+        for (var version = await VersionsAsync(_first); version > copiedVersions; version--)
+        {
+            await _first.RunAsync(1, $"schemas delete {OrdersTopic}-value --version {version} --yes");
+            await _first.RunAsync(1, $"schemas delete {OrdersTopic}-value --version {version} --permanent --yes");
         }
 
         await using (var shop = Start(_second, "meanwhile"))
