@@ -64,7 +64,10 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_stopsProducing.CancelAsync(), _stops.CancelAsync());
-        await Task.WhenAll(_producers.Concat(_consumers));
+
+        // librdkafka may wait for the brokers of a lost site without a limit.
+        var ended = Task.WhenAll(_producers.Concat(_consumers));
+        await (_isLost.IsCancellationRequested ? await Task.WhenAny(ended, Task.Delay(10 * Step)) : ended);
     }
 
     private static Message<string, byte[]?> Message(string key, string? value) =>
