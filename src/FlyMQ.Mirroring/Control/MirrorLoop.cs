@@ -166,9 +166,9 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
             return 0;
         }
 
+        var taken = ((object)image.Schemas, (object)image.Configs);
         var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
         var changes = new MirrorChanges(cluster, mirror, findings, stopping);
-        var taken = ((object)image.Schemas, (object)image.Configs);
         var doubt = await DoubtAsync(
             mirror,
             comparison.HasChanges ? Taking.Metadata
