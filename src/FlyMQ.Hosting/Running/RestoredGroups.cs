@@ -106,6 +106,7 @@ public sealed class RestoredGroups
                     {
                         StateEpoch = nowMs,
                         NextOffset = saved.Offset,
+                        UnlistedBelow = DeadPages.UnlistedBelowOf(saved.Metadata),
                         MirroredAtMs = saved.IsMirrored ? MirroredShares.OldestReading : 0,
                     }
                 )),

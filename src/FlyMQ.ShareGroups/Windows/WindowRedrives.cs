@@ -15,7 +15,7 @@ public sealed class WindowRedrives(ShareHeadValue loaded, WindowState state, Job
     public const int MaxRanges = 256;
 
     private long _version,
-        _unlistedBelow = loaded.UnlistedBelow >= 0 ? loaded.UnlistedBelow : Math.Max(0, loaded.NextOffset);
+        _unlistedBelow = loaded.UnlistedBefore(loaded.NextOffset);
 
     /// <inheritdoc cref="ShareHeadValue.Redrives"/>
     public int Count { get; private set; } = loaded.Redrives;

@@ -87,6 +87,19 @@ public sealed class MirroredSharesTests
     }
 
     [Fact]
+    public void A_copy_that_is_behind_or_moves_back_knows_from_where_dead_jobs_are_listed()
+    {
+        var source = Position(next: 100);
+        source.Head!.UnlistedBelow = 7;
+
+        Apply(Take(RangesOf(source, readAtMs: 10)[0] with { NextOffset = 60 }).Records);
+        Assert.Equal((60, 7), (Here.Head!.NextOffset, Here.Head.UnlistedBelow));
+
+        Apply(Take(new MirroredShare("jobs", Jobs.TopicId, 0, ReadAtMs: 20, NextOffset: 50, From: 40)).Records);
+        Assert.Equal((40, 7), (Here.Head!.NextOffset, Here.Head.UnlistedBelow));
+    }
+
+    [Fact]
     public void Jobs_beyond_the_copy_and_outside_their_page_are_not_taken()
     {
         var below = JobRanges.Below(Cold([Delayed(3, 1) with { Count = 5 }, Delayed(9, 1)]), new(), offset: 6);

@@ -16,14 +16,15 @@ public sealed class ShareWindowTests
     private const int Holder = 1;
 
     /// <summary>Only letters tell of dead jobs, as in 0.2.0.</summary>
-    private static readonly ShareRules Unlisted = new() { KeepsDead = false, MaxDelayMs = 0 };
+    private static readonly ShareRules Unlisted = new() { KeepsDead = false, MaxDelayMs = 0 },
+        Listing = Unlisted with { KeepsDead = true };
 
     private readonly SimulatedCoordinator _coordinator = new(new Random(1));
     private ShareWindow _window;
 
     public ShareWindowTests()
     {
-        Decide((shares, effects) => shares.Reset(Group, [(Partition, 0)], "/host", effects, _coordinator.Context));
+        Reset(0);
         _window = Load();
     }
 
@@ -128,22 +129,49 @@ public sealed class ShareWindowTests
     [Theory, InlineData(false), InlineData(true)]
     public void A_letter_brings_back_a_finished_job_only_from_a_time_without_a_list(bool isOfEarlierRelease)
     {
-        var listing = Unlisted with { KeepsDead = true };
         _window.Follow(Unlisted with { HasColdPages = !isOfEarlierRelease }, default);
         Acquire(0, 0);
         Acknowledge(Reject, 0, 0);
         Store();
-        _window = isOfEarlierRelease ? Load(listing) : _window;
-        _window.Follow(listing, default);
+        _window = isOfEarlierRelease ? Load(Listing) : _window;
+        _window.Follow(Listing, default);
         Acquire(1, 2);
         Acknowledge(Accept, 1, 1);
         Acknowledge(Reject, 2, 2);
         Store();
 
-        var outcomes = Load(listing).Redrive(new LetterList(Partition, 0, 3, [(0, 0), (1, 1), (2, 2)]));
+        var outcomes = Load(Listing).Redrive(new LetterList(Partition, 0, 3, [(0, 0), (1, 1), (2, 2)]));
 
         Assert.Equal([Redriven, Earlier, Redriven], outcomes);
     }
+
+    [Fact]
+    public void A_letter_brings_back_no_record_that_a_reset_has_passed_over()
+    {
+        Reset(5);
+
+        var outcomes = Load(Listing).Redrive(new LetterList(Partition, 0, 1, [(0, 3)]));
+
+        Assert.Equal([Earlier], outcomes);
+    }
+
+    [Fact]
+    public void A_letter_brings_back_no_job_that_was_accepted_after_a_reset_into_a_time_without_a_list()
+    {
+        Acquire(0, 3);
+        Acknowledge(Reject, 0, 3);
+        Store();
+        Reset(1);
+        _window = Load(Listing);
+        Acquire(1, 1);
+        Acknowledge(Accept, 1, 1);
+        Store();
+
+        Assert.Equal([Redriven, Earlier], _window.Redrive(new LetterList(Partition, 0, 2, [(0, 0), (1, 1)])));
+    }
+
+    private void Reset(long offset) =>
+        Decide((shares, effects) => shares.Reset(Group, [(Partition, offset)], "/host", effects, _coordinator.Context));
 
     private T Decide<T>(Func<ShardShares, Effects, T> decide) => _coordinator.Answer(decide);
 

@@ -314,6 +314,25 @@ public sealed class ClusterRestoreTests : IDisposable
         await node.Api.AskAsync<DeadJobsResult>($"POST groups/{Topic}/dead/redrive", new ChooseDeadJobs());
         await using var restored = new QueueScene(node.Api, node.Port, Topic);
         await DeadJobRouteTests.AcceptAsync(restored, "bad");
+
+        // The list is known to be whole, so a client's letter does not run the accepted job again.
+        await node.Client.CreateAsync("dlq.jobs", 1, ("errors.deadletterqueue.group.enable", "true"));
+        await restored.ConfigureAsync(("errors.deadletterqueue.topic.name", "dlq.jobs"));
+        (string Name, string Value)[] headers =
+        [
+            ("group", Topic),
+            ("topic", Topic),
+            ("partition", "0"),
+            ("offset", "1"),
+        ];
+        await node.Api.AskAsync<ProduceResult>(
+            "POST topics/dlq.jobs/records",
+            new ProduceRecords([
+                new(Headers: [.. headers.Select(h => new HeaderInfo($"__dlq.errors.{h.Name}", h.Value))]),
+            ])
+        );
+        var redrive = await node.Api.AskAsync<RedriveResult>($"POST groups/{Topic}/redrive", new RedriveLetters());
+        Assert.Equal((0, 1), (redrive.Redriven, redrive.RedrivenBefore));
     }
 
     private static Task StartShareGroupAsync(TieredNode node, long offset)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using FlyMQ.Protocol.Messages;
 using FlyMQ.Protocol.Messages.Coordinator;
 
@@ -33,23 +34,31 @@ public static class DeadPages
         return kept.IsEmpty() ? null : kept;
     }
 
-    /// <summary>The dead jobs below an offset, as the text that is saved beside it in a bucket. Empty without any.</summary>
+    /// <summary>
+    /// The dead jobs below an offset, as the text that is saved beside it in a bucket: the offset from which they are
+    /// listed, and their pages.
+    /// </summary>
     public static string ToText(SharePosition position, long offset) =>
-        string.Join(
-            ' ',
-            from page in position.Pages
-            where page.Gone.Count > 0 || page.Figures().FirstDead < offset
-            orderby page.Number
-            let dead = page.Figures() is { Waiting: 0 } figures && figures.End <= offset
-                ? page
-                : Below(page, offset, page.StateEpoch)
-            select Convert.ToBase64String(VersionPrefixed.Encode(dead, version: 0))
-        );
+        string.Join(' ', PageTexts(position, offset).Prepend($"{position.Head!.UnlistedBefore(offset)}"));
+
+    /// <summary>The <see cref="ShareHeadValue.UnlistedBelow"/> in a text of <see cref="ToText"/>. That of 0.2.0 is empty.</summary>
+    public static long UnlistedBelowOf(string text) =>
+        text == "" ? -1 : long.Parse(text.Split(' ', 2)[0], CultureInfo.InvariantCulture);
 
     /// <summary>The pages in a text of <see cref="ToText"/>, as far as they lie below an offset.</summary>
     public static IEnumerable<SharePageValue> FromText(string text, long offset, long stateEpoch) =>
-        text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        text.Split(' ')
+            .Skip(1)
             .Select(page => VersionPrefixed.Decode<SharePageValue>(Convert.FromBase64String(page).AsMemory()))
             .Select(page => Below(page, offset, stateEpoch))
             .OfType<SharePageValue>();
+
+    private static IEnumerable<string> PageTexts(SharePosition position, long offset) =>
+        from page in position.Pages
+        where page.Gone.Count > 0 || page.Figures().FirstDead < offset
+        orderby page.Number
+        let dead = page.Figures() is { Waiting: 0 } figures && figures.End <= offset
+            ? page
+            : Below(page, offset, page.StateEpoch)
+        select Convert.ToBase64String(VersionPrefixed.Encode(dead, version: 0));
 }

@@ -101,18 +101,18 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
     {
         if (head is not { NextOffset: >= 0 })
         {
-            AddHead(partition, head, head?.StateEpoch ?? newStateEpoch(), share.Start, OldestReading, []);
-        }
-        else if (share.NextOffset < head.NextOffset && !isOvertaken)
-        {
             AddHead(
                 partition,
                 head,
-                head.StateEpoch,
-                Math.Min(share.From, share.NextOffset),
-                share.ReadAtMs,
-                head.UsedLetters
+                head?.StateEpoch ?? newStateEpoch(),
+                share.Start,
+                OldestReading,
+                new() { UnlistedBelow = 0 }
             );
+        }
+        else if (share.NextOffset < head.NextOffset && !isOvertaken)
+        {
+            AddHead(partition, head, head.StateEpoch, Math.Min(share.From, share.NextOffset), share.ReadAtMs, head);
         }
     }
 
@@ -143,7 +143,7 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
 
         changes.AddRange(stale.Values.Select(page => page with { Value = null }));
         var theirs = VersionPrefixed.Decode<ShareHeadValue>(range.Head.AsMemory());
-        var (letters, next) = (theirs.UsedLetters, Math.Min(share.NextOffset, Math.Max(known, range.Until)));
+        var next = Math.Min(share.NextOffset, Math.Max(known, range.Until));
 
         // Which gaps were jobs is known only from the source's position on.
         var counted = next == share.NextOffset && theirs.CompactedBelow >= 0 ? theirs : null;
@@ -151,7 +151,8 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
             changes.Count == 0
             && next == head?.NextOffset
             && (counted is null || counted.CompactedBelow == head.CompactedBelow)
-            && letters.Select(FieldsOf).SequenceEqual(head.UsedLetters.Select(FieldsOf))
+            && theirs.UnlistedBelow == head.UnlistedBelow
+            && theirs.UsedLetters.Select(FieldsOf).SequenceEqual(head.UsedLetters.Select(FieldsOf))
         )
         {
             return true;
@@ -160,11 +161,11 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
         // If only some batches are kept, a job that moves may be in no page. So the head is below the changes meanwhile.
         if (changes.Count > 0 && changes.Min(page => JobRanges.StartOf(page.Page)) is var first && first < known)
         {
-            AddHead(partition, head, stateEpoch, Math.Min(first, next), share.ReadAtMs, letters);
+            AddHead(partition, head, stateEpoch, Math.Min(first, next), share.ReadAtMs, theirs);
         }
 
         _records.AddRange(changes);
-        AddHead(partition, head, stateEpoch, next, share.ReadAtMs, letters, counted);
+        AddHead(partition, head, stateEpoch, next, share.ReadAtMs, theirs, counted);
         return true;
     }
 
@@ -175,7 +176,7 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
         long stateEpoch,
         long nextOffset,
         long readAtMs,
-        List<ShareHeadValue.LetterRange> letters,
+        ShareHeadValue ofLetters,
         ShareHeadValue? counted = null
     )
     {
@@ -185,8 +186,8 @@ public sealed class MirroredShares(ShareGroup group, MemoryAccount memory, Func<
             LeaderEpoch = before?.LeaderEpoch ?? 0,
             LoadEpoch = unchecked((before?.LoadEpoch ?? 0) + 1),
             NextOffset = nextOffset,
-            UsedLetters = letters,
-            UnlistedBelow = counted?.UnlistedBelow ?? -1,
+            UsedLetters = ofLetters.UsedLetters,
+            UnlistedBelow = ofLetters.UnlistedBelow,
             MirroredAtMs = readAtMs,
         };
         head.TakeCompactedPart(counted ?? head);

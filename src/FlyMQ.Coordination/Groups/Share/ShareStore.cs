@@ -131,7 +131,7 @@ internal sealed class ShareStore(MemoryAccount memory, Func<Guid> newId)
             var position = group.Positions.Partitions.GetValueOrDefault(partition);
             var head = NewHead(offset, position?.Head?.LeaderEpoch ?? 0);
             head.UsedLetters = position?.Head?.UsedLetters ?? [];
-            head.UnlistedBelow = position?.Head?.UnlistedBelow ?? -1;
+            head.UnlistedBelow = position?.Head?.UnlistedBefore(offset) ?? 0;
             records.Add(new ShareHeadRecord(group.Id, partition, head));
             records.AddRange(Inherited(position, head));
         }

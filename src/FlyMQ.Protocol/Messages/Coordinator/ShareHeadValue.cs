@@ -75,6 +75,10 @@ public sealed partial class ShareHeadValue
     [Tag(11)]
     public long UnlistedBelow { get; set; } = -1;
 
+    /// <summary><see cref="UnlistedBelow"/> as an offset, for a position that goes on at another.</summary>
+    public long UnlistedBefore(long nextOffset) =>
+        Math.Max(0, Math.Min(UnlistedBelow >= 0 ? UnlistedBelow : NextOffset, nextOffset));
+
     /// <summary>Takes over what another cluster's head knows of the jobs in the compacted part.</summary>
     public void TakeCompactedPart(ShareHeadValue other) =>
         (CompactedBelow, CompactedFrom, CompactedJobsLeft) = (
