@@ -66,9 +66,10 @@ internal static class PromotedRules
             .SelectMany(rule => rule.Among(ids));
         var names = new LocalNames(image, mirror, [], groups, ids.Except(ofSource));
         var scope = new RuleScope(image, mirror, names);
-        var mayHold = topics is null ? _ => true : scope.HoldsWith(source, [.. topics.Order(StringComparer.Ordinal)]);
-        HashSet<AclRule> wanted = [.. scope.Wanted(source, mayHold).Take(AccessComparison.MaxRules + 1)];
-        if (wanted.Count > AccessComparison.MaxRules)
+        var promoting = topics?.Order(StringComparer.Ordinal).ToArray();
+        var mayHold = promoting is null ? _ => true : scope.HoldsWith(source, promoting);
+        var maxBytes = promoting is null ? long.MaxValue : call.Cluster.Mirrors.Node.Work.AclBytes / 2;
+        if (scope.Wanted(source, mayHold, warnings, maxBytes, promoting) is not { } wanted)
         {
             warnings.Note(
                 "acls_refused",

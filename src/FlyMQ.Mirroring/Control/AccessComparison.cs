@@ -86,25 +86,9 @@ public sealed class AccessComparison(MirrorCluster cluster, MirrorImage mirror, 
 
         var scope = new RuleScope(image, mirror, new LocalNames(image, mirror, coming, groups, []));
         var maxBytes = cluster.Node.Work.AclBytes;
-        HashSet<AclRule> wanted = [.. scope.Wanted(source, Remembers ? scope.HoldsNow : _ => true).Take(MaxRules + 1)];
-        if (wanted.Count > MaxRules || wanted.Sum(rule => rule.Bytes) > maxBytes / 2)
-        {
-            findings.Note(
-                "acls_as_patterns",
-                "The rules would be too many by name. So their patterns hold, until a round finds that one covers what is not the mirror's."
-            );
-            wanted =
-            [
-                .. scope
-                    .Wanted(source, r =>
-                        r.ResourceType != AclResourceType.TransactionalId || !Remembers || scope.HoldsNow(r)
-                    )
-                    .Take(MaxRules + 1),
-            ];
-        }
-
-        (SourceAcls, Size) = (source, Size + ((told.Count + groups.Count + wanted.Count) / 10));
-        if (wanted.Count > MaxRules)
+        var wanted = scope.Wanted(source, Remembers ? scope.HoldsNow : _ => true, findings, maxBytes / 2);
+        (SourceAcls, Size) = (source, Size + ((told.Count + groups.Count + (wanted?.Count ?? MaxRules)) / 10));
+        if (wanted is null)
         {
             findings.Problem("acls_refused", $"No rules are copied, because they would be more than {MaxRules}.");
             return;

@@ -42,7 +42,6 @@ internal sealed class WaitingAcls(MirrorCluster cluster)
             .Where(rule => !mirror.Access.Rules.Contains(rule) && !AclOwners.IsCopied(image, rule))
             .Select(rule => rule.ResourceName);
         var scope = new RuleScope(image, mirror, new LocalNames(image, mirror, [], groups, ids.Distinct()));
-        HashSet<AclRule> wanted = [.. scope.Wanted(mirror.Access.Rules, _ => true).Take(AccessComparison.MaxRules + 1)];
-        return wanted.Count > AccessComparison.MaxRules ? [] : scope.ChangesTo(wanted).Added;
+        return scope.Wanted(mirror.Access.Rules, _ => true, new()) is { } wanted ? scope.ChangesTo(wanted).Added : [];
     }
 }

@@ -63,46 +63,31 @@ public sealed class RuleScope
         return rule => HoldsNow(rule) || (IsOfTopic(rule) ? IsInForce(rule) : rule.IsAboutAny(moving));
     }
 
-    /// <summary>The rules that stand for the source's here. The same one may come again.</summary>
+    /// <summary>The rules that stand for the source's here. If they are too many by name, fewer allow.</summary>
     /// <param name="mayHold">Whether a rule is taken as it is, unless it covers what is not the mirror's.</param>
-    public IEnumerable<AclRule> Wanted(IReadOnlyCollection<AclRule> source, Func<AclRule, bool> mayHold)
+    /// <param name="promoting">The topics that get all their rules in any case, in ordinal order.</param>
+    /// <returns>Null if they are still more than <see cref="AccessComparison.MaxRules"/>.</returns>
+    public HashSet<AclRule>? Wanted(
+        IReadOnlyCollection<AclRule> source,
+        Func<AclRule, bool> mayHold,
+        Findings findings,
+        long maxBytes = long.MaxValue,
+        string[]? promoting = null
+    )
     {
-        // What was created or deleted here needs no decision.
-        var settled = source.ToLookup(rule => IsInForce(rule) != _mirror.Acls.Contains(rule) && !_left.Contains(rule));
-        var (denying, allowing) = (settled[false].Where(Denies).ToList(), settled[false].Where(r => !Denies(r)));
-        var confined = denying.Where(IsConfined).ToHashSet();
-        var confinedPatterns = confined.Where(rule => rule.IsPattern()).ToList();
+        const int MaxRules = AccessComparison.MaxRules;
+        HashSet<AclRule> wanted = [.. Expand(source, mayHold, onlyFor: null).Take(MaxRules + 1)];
+        if (wanted.Count > MaxRules || wanted.Sum(rule => rule.Bytes) > maxBytes)
+        {
+            findings.Note(
+                "acls_reduced",
+                "The rules would be too many by name, so those that allow by a prefix or * hold only in part. "
+                    + "A promotion puts them in force, unless they cover what is not the mirror's."
+            );
+            wanted = [.. Expand(source, mayHold, promoting ?? []).Take(MaxRules + 1)];
+        }
 
-        // A pattern that allows must not reach further than one within it that denies.
-        var whole = allowing.ToLookup(rule =>
-            mayHold(rule) && !IsConfined(rule) && !confinedPatterns.Exists(d => rule.Meets(d) && rule.Contains(d))
-        );
-        List<AclRule> allowed = [.. whole[true].Union(_kept)];
-
-        // What a rule names counts as the mirror's, also before it exists.
-        var ofNames = allowed.Where(rule => !rule.IsPattern() && !IsInUse(rule));
-        var named = ofNames.ToLookup(rule => rule.ResourceType, rule => rule.ResourceName);
-        var sorted = named.ToDictionary(ids => ids.Key, ids => ids.Distinct().Order(StringComparer.Ordinal).ToArray());
-        var patterns = allowed.FindAll(rule => rule.IsPattern());
-        var wholeDenials = denying.ToLookup(rule =>
-            !confined.Contains(rule) && (mayHold(rule) || patterns.Exists(a => a.Meets(rule) && a.Contains(rule)))
-        );
-        var denials = wholeDenials[false]
-            .SelectMany(rule =>
-                ByName(rule).Concat(patterns.Where(a => a.Meets(rule) && rule.Contains(a)).Select(a => rule.On(a)))
-            )
-            .Where(rule => !LocksOut(rule));
-        HashSet<AclRule> asTheyAre = [.. settled[true], .. allowed, .. wholeDenials[true]];
-        var ofPromoted = _mirror
-            .Acls.Where(rule => IsInForce(rule) && !asTheyAre.Contains(rule))
-            .SelectMany(_names.Promoted, (rule, topic) => rule.On(topic));
-        return asTheyAre.Concat(whole[false].SelectMany(ByName)).Concat(denials).Concat(ofPromoted);
-
-        IEnumerable<AclRule> ByName(AclRule rule) =>
-            _names
-                .Mirrored(rule)
-                .Concat(rule.Among(sorted.GetValueOrDefault(rule.ResourceType, [])))
-                .Select(name => rule.On(name));
+        return wanted.Count > MaxRules ? null : wanted;
     }
 
     /// <summary>The changes that lead to the wanted rules.</summary>
@@ -150,6 +135,68 @@ public sealed class RuleScope
     private static bool IsOfTopic(AclRule rule) => rule.ResourceType == AclResourceType.Topic;
 
     private static bool Denies(AclRule rule) => rule.Permission == AclPermission.Deny;
+
+    /// <summary>The same rule may come again.</summary>
+    /// <param name="onlyFor">See <see cref="FewestFor"/>. Null for all rules.</param>
+    private IEnumerable<AclRule> Expand(
+        IReadOnlyCollection<AclRule> source,
+        Func<AclRule, bool> mayHold,
+        string[]? onlyFor
+    )
+    {
+        // What was created or deleted here needs no decision.
+        var settled = source.ToLookup(rule => IsInForce(rule) != _mirror.Acls.Contains(rule) && !_left.Contains(rule));
+        var (denying, allowing) = (settled[false].Where(Denies).ToList(), settled[false].Where(r => !Denies(r)));
+        var confined = denying.Where(IsConfined).ToHashSet();
+        var confinedPatterns = confined.Where(rule => rule.IsPattern()).ToList();
+
+        // A pattern that allows must not reach further than one within it that denies.
+        var whole = allowing.ToLookup(rule =>
+            mayHold(rule) && !IsConfined(rule) && !confinedPatterns.Exists(d => rule.Meets(d) && rule.Contains(d))
+        );
+        List<AclRule> allowed = [.. whole[true].Union(_kept)];
+
+        // What a rule names counts as the mirror's, also before it exists.
+        var ofNames = allowed.Where(rule => !rule.IsPattern() && !IsInUse(rule));
+        var named = ofNames.ToLookup(rule => rule.ResourceType, rule => rule.ResourceName);
+        var sorted = named.ToDictionary(ids => ids.Key, ids => ids.Distinct().Order(StringComparer.Ordinal).ToArray());
+        var patterns = allowed.FindAll(rule => rule.IsPattern());
+        var wholeDenials = denying.ToLookup(rule =>
+            !confined.Contains(rule) && (mayHold(rule) || patterns.Exists(a => a.Meets(rule) && a.Contains(rule)))
+        );
+        var denials = wholeDenials[false]
+            .SelectMany(rule =>
+                ByName(rule).Concat(patterns.Where(a => a.Meets(rule) && rule.Contains(a)).Select(a => rule.On(a)))
+            )
+            .Where(rule => !LocksOut(rule));
+        HashSet<AclRule> asTheyAre = [.. settled[true], .. allowed, .. wholeDenials[true]];
+        var ofPromoted = _mirror
+            .Acls.Where(rule => IsInForce(rule) && !asTheyAre.Contains(rule))
+            .SelectMany(_names.Promoted, (rule, topic) => rule.On(topic));
+        var grants = onlyFor is null ? whole[false] : FewestFor(onlyFor, whole[false]);
+        return asTheyAre.Concat(grants.SelectMany(ByName)).Concat(denials).Concat(ofPromoted);
+
+        IEnumerable<AclRule> ByName(AclRule rule) =>
+            _names
+                .Mirrored(rule)
+                .Concat(rule.Among(sorted.GetValueOrDefault(rule.ResourceType, [])))
+                .Select(name => rule.On(name));
+    }
+
+    /// <summary>
+    /// Leaves of the patterns that allow what is in force already, what some topics need, and one rule of each pattern.
+    /// That one closes its resources under allow_everyone_if_no_acl_found.
+    /// </summary>
+    private IEnumerable<AclRule> FewestFor(string[] topics, IEnumerable<AclRule> allowing)
+    {
+        var patterns = allowing.Where(rule => rule.IsPattern()).Order().ToList();
+        var byRight = patterns.ToLookup(rule => rule.On(""));
+        return allowing
+            .Where(rule => !rule.IsPattern())
+            .Concat(_mirror.Acls.Where(held => !held.IsPattern() && byRight[held.On("")].Any(p => p.Contains(held))))
+            .Concat(patterns.Where(IsOfTopic).SelectMany(rule => rule.Among(topics), (rule, topic) => rule.On(topic)))
+            .Concat(patterns.DistinctBy(rule => (rule.ResourceType, rule.Pattern, rule.ResourceName)));
+    }
 
     private bool IsInForce(AclRule rule) => _image.Acls.Contains(rule);
 

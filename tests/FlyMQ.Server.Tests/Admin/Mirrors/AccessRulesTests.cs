@@ -82,6 +82,8 @@ public sealed class AccessRulesTests
             var random = new Random(seed);
             List<AclRule> source =
             [
+                // It comes before anna's rules with the same pattern.
+                .. random.GetItems([Read with { Principal = "User:abe", ResourceName = "a" }], random.Next(2)),
                 .. Enumerable
                     .Range(0, random.Next(6))
                     .Select(_ =>
@@ -99,13 +101,23 @@ public sealed class AccessRulesTests
             kinds["mirrored"].ToList().ForEach(topic => site.WithMirrored(topic));
             kinds["own"].ToList().ForEach(topic => site.WithOwn(topic));
 
-            var (there, before, after) = (
+            string[] first = [.. kinds["mirrored"].Take(1)];
+            var (there, reduced, before, kept, after) = (
                 AclIndex.Compile([.. source]),
+                Follow(isPromotion: false, maxBytes: 0, first),
                 Follow(isPromotion: false),
+                Follow(isPromotion: false, maxBytes: 0),
                 Follow(isPromotion: true)
             );
 
-            Assert.All([before, after], here =>
+            Assert.All(names, topic =>
+            {
+                var isNamed = kinds["mirrored"].Contains(topic) && there.HasRuleFor(AclResourceType.Topic, topic);
+                Assert.True(isNamed == reduced.HasRuleFor(AclResourceType.Topic, topic), $"seed {seed}");
+                Assert.True(MayRead(there, topic) || !MayRead(reduced, topic), $"seed {seed}");
+            });
+            Assert.True(first.All(topic => MayRead(there, topic) == MayRead(reduced, topic)), $"seed {seed}");
+            Assert.All([before, kept, after], here =>
             {
                 Assert.True(
                     kinds["mirrored"].All(topic => MayRead(there, topic) == MayRead(here, topic)),
@@ -120,12 +132,12 @@ public sealed class AccessRulesTests
                 $"seed {seed}"
             );
 
-            AclIndex Follow(bool isPromotion)
+            AclIndex Follow(bool isPromotion, long maxBytes = long.MaxValue, string[]? promoting = null)
             {
                 var scope = new RuleScope(site.Image, site.Mirror, new(site.Image, site.Mirror, [], [], []));
-                var (added, removed) = scope.ChangesTo([
-                    .. scope.Wanted(source, isPromotion ? _ => true : scope.HoldsNow),
-                ]);
+                var (added, removed) = scope.ChangesTo(
+                    scope.Wanted(source, isPromotion ? _ => true : scope.HoldsNow, new(), maxBytes, promoting)!
+                );
                 site.Apply(
                     new CopyMirroredAcls(Guid.NewGuid(), site.Mirror.Id, [.. added], [.. removed], AclLimits.Bytes)
                 );

@@ -35,6 +35,30 @@ public sealed class MirroredRightsTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _both.DisposeAsync();
 
     [Fact]
+    public async Task Patterns_that_are_too_many_by_name_cover_no_new_topic_here_and_hold_for_a_promoted_one()
+    {
+        await Copy.StopAsync();
+        Copy.Change = options => options with { MemoryBytes = 512 << 20 };
+        await Copy.StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(number => Source.CreateAsync($"shop.{number}", 1)));
+        await Source.AllowAsync([
+            Write,
+            .. Enumerable.Range(0, 200).Select(n => Write with { Principal = $"User:a{n}" }),
+        ]);
+        await Copy.MirrorAsync(Source);
+        await Source.StopAsync();
+
+        await Copy.CreateAsync("shop.own", 1);
+        Assert.Empty(await Copy.AllowedAsync("Write Topic shop.own"));
+
+        await _both.PromoteAsync(new PromoteMirror(["shop.orders"], Force: true));
+        Assert.Equal(
+            ["Write Topic shop.orders"],
+            await Copy.AllowedAsync("Write Topic shop.own", "Write Topic shop.orders")
+        );
+    }
+
+    [Fact]
     public async Task Users_follow_and_leave_those_of_the_copy_alone()
     {
         foreach (var user in new[] { "anna", "ben", "carl", "dora", "emil" })

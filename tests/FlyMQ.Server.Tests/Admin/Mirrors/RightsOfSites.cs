@@ -15,7 +15,7 @@ internal static class RightsOfSites
     /// <returns>Those that the site's rules allow.</returns>
     public static async Task<string[]> AllowedAsync(this Site site, params string[] questions)
     {
-        var rules = (await site.Api.ListAsync<AclInfo>("acls")).Select(rule => new AclRule(
+        var rules = (await site.Api.ListAsync<AclInfo>("acls?limit=1000")).Select(rule => new AclRule(
             Enum.Parse<AclResourceType>(rule.ResourceType),
             rule.ResourceName,
             Enum.Parse<AclPatternType>(rule.PatternType),
