@@ -1,4 +1,5 @@
 using FlyMQ.Metadata.Commands;
+using FlyMQ.Metadata.Mirrors;
 
 namespace FlyMQ.Metadata;
 
@@ -24,6 +25,7 @@ public static class MetadataStateMachine
 
         var edit = new ImageEdit(image with { Version = image.Version + 1 }) { Before = image };
         var result = command.Apply(edit);
+        ClusterHistory.Note(edit, command.Type);
         if (!result.IsOk)
         {
             // A refused command leaves no trace but its result, so that a command never half happens.

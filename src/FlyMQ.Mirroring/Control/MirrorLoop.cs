@@ -33,9 +33,6 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
     private SourceCluster? _source;
     private OffsetHold<List<SourceGroup>>? _hold;
     private GoneGroups? _gone;
-
-    // The schemas and keys here that the source's mark covers, by reference. Records wait for new schemas, so those are marked later.
-    private (object?, object?) _marked;
     private long _revision = -1;
     private Round _comparison = Round.Due,
         _offsets = Round.Due;
@@ -166,16 +163,9 @@ internal sealed class MirrorLoop(MirrorCluster cluster, string name, Guid id, Ca
             return 0;
         }
 
-        var taken = ((object)image.Schemas, (object)image.Configs);
         var comparison = await Comparison.OfAsync(source, mirror, image, cluster, findings, stopping);
         var changes = new MirrorChanges(cluster, mirror, findings, stopping);
-        var doubt = await DoubtAsync(
-            mirror,
-            comparison.HasChanges ? Taking.Metadata
-                : taken == _marked ? Taking.Nothing
-                : Taking.Done
-        );
-        _marked = doubt is null ? taken : _marked;
+        var doubt = await DoubtAsync(mirror, comparison.HasChanges ? Taking.Metadata : Taking.Nothing);
         var mayTake = _ofMetadata.Allows(doubt, findings) || !comparison.HasChanges;
         await (mayTake ? changes.MakeAsync(comparison) : Task.CompletedTask);
         await changes.StopRecreatedAsync(comparison.Topics);

@@ -162,7 +162,11 @@ public sealed class OffsetCopy(
             .Where(c => c.Error is not (ErrorCode.None or ErrorCode.NonEmptyGroup))
             .Select(c => c.Group);
         var changes = Compare(newest.ExceptBy(waiting, group => group.Id), cluster, IsMirrored, findings);
-        if (Image.Mirrors.GetValueOrDefault(mirror.Name) is { IsPromoted: false })
+        if (
+            changes.Count > 0
+            && Image.Mirrors.GetValueOrDefault(mirror.Name) is { IsPromoted: false }
+            && await SourceHistory.IsSoundAsync(cluster, source, mirror, Taking.Additions, findings, cancellation)
+        )
         {
             await new MirrorChanges(cluster, mirror, findings, cancellation).ConfigureGroupsAsync(changes);
         }

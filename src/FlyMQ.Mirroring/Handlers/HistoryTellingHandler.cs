@@ -35,8 +35,8 @@ internal sealed class HistoryTellingHandler(
     {
         if (MetadataVersions.Of(image) >= MetadataVersions.Histories)
         {
-            (response.PresentRun, response.PresentVersion) = (image.History.Run, image.Version);
-            response.ContinuesSeen = ClusterHistory.Continues(image, seen);
+            (response.PresentRun, response.PresentVersion) = image.History.Present;
+            response.ContinuesSeen = image.History.Continues(seen);
         }
     }
 }

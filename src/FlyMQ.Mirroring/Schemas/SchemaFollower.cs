@@ -220,10 +220,8 @@ public sealed class SchemaFollower(MirrorCluster cluster, string name, Guid id) 
         await changes.ReserveIdsAsync(listing.NextId);
         var rules = new SchemaRules(metadata.Image, mirror, listing, findings);
         var steps = rules.Plan();
-        if (
-            !rules.OnlyAdds
-            && !await SourceHistory.IsSoundAsync(cluster, null, mirror, Taking.Metadata, doubts, cancellation)
-        )
+        var taking = rules.OnlyAdds ? Taking.Additions : Taking.Metadata;
+        if (steps.Count > 0 && !await SourceHistory.IsSoundAsync(cluster, null, mirror, taking, doubts, cancellation))
         {
             steps = new SchemaRules(metadata.Image, mirror, listing, findings).PlanIds();
         }

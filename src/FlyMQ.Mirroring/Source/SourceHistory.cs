@@ -11,8 +11,8 @@ public enum Taking
 {
     Nothing,
 
-    /// <summary>Nothing, but new schemas or groups' keys may have been taken since the last mark.</summary>
-    Done,
+    /// <summary>New schemas, or groups' keys. They only move a mark that is there, and wait for no log.</summary>
+    Additions,
 
     /// <summary>Topics, configurations, rules, users, quotas or schemas.</summary>
     Metadata,
@@ -62,6 +62,11 @@ public static class SourceHistory
     {
         var (metadata, failure) = (cluster.Node.Metadata, new Findings());
         var known = metadata.Image.Mirrors.GetValueOrDefault(mirror.Name)?.SourceMark;
+        if (known is null && taking == Taking.Additions)
+        {
+            return null;
+        }
+
         MirrorFinding? doubt = null;
         await failure.TryAsync(async () =>
         {

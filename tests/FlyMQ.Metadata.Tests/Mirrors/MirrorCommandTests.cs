@@ -27,13 +27,15 @@ public sealed class MirrorCommandTests
     {
         _image = _image with { Features = _image.Features.SetItem(MetadataVersions.Feature, MetadataVersions.Latest) };
         var (backup, early) = (_image, Mark());
-        Mirror("late");
+        Apply(new AlterClientQuotas(Guid.NewGuid(), [new(new("anna", null, null), [("producer_byte_rate", 5)])]));
         var lost = Mark();
         Restart();
         var ofLostRun = Mark();
         Assert.Equal([true, true, true], Verdicts());
 
+        // The restored cluster reaches the lost version before a node registers.
         _image = backup;
+        Mirror("late");
         for (var starts = 0; starts < 256; starts++)
         {
             Restart();
@@ -43,11 +45,11 @@ public sealed class MirrorCommandTests
         Restart();
         Assert.Equal([false, false, false], Verdicts());
 
-        HistoryMark Mark() => new(_image.History.Run, _image.Version);
+        HistoryMark Mark() => _image.History.Present;
 
         void Restart() => Apply(new RegisterBroker(Guid.NewGuid(), 1, Guid.NewGuid(), [], null, StartFenced: false));
 
-        List<bool> Verdicts() => [.. new[] { early, lost, ofLostRun }.Select(m => ClusterHistory.Continues(_image, m))];
+        List<bool> Verdicts() => [.. new[] { early, lost, ofLostRun }.Select(_image.History.Continues)];
     }
 
     [Fact]

@@ -135,29 +135,46 @@ public sealed class RestoredSourceTests
         await both.UntilAsync(status => status.Problems.Count == 0);
     }
 
-    [Fact]
-    public async Task A_snapshot_that_lacks_only_a_schema_is_noticed()
+    [Theory]
+    [InlineData("a schema")]
+    [InlineData("a group's key")]
+    public async Task A_snapshot_that_lacks_only_the_last_change_is_noticed(string change)
     {
         await using var both = await TwoBrokers.StartAsync();
         var (source, copy) = (both.Source, both.Copy);
         using var folder = new TempFolder();
         var snapshot = Path.Combine(folder.Path, "snapshot");
+        await source.CreateAsync("idle", 1);
+        await source.Kafka.CommitAsync("billing", "idle", 0);
         await copy.MirrorAsync(source);
+        await both.CommittedAsync("billing", 0);
+        // The group gets its rules by name, which moves the mark too.
+        await copy.RoundAsync(source);
         FolderBackup.Write(SharedBroker.OptionsOf(source.Folder, []), snapshot);
         File.Delete(Path.Combine(snapshot, "origin"));
-        await SchemaFollowingTests.RegisterAsync(source, "orders-value", SchemaFollowingTests.Record("f1"));
-        await Until.TrueAsync(async () => await VersionsAsync(copy) == await VersionsAsync(source), "the schema");
-        var versions = await VersionsAsync(copy);
-        // The next comparison marks the source.
-        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken);
+        await (
+            change == "a schema"
+                ? (Task)SchemaFollowingTests.RegisterAsync(source, "orders-value", SchemaFollowingTests.Record("f1"))
+                : source.Api.ChangeAsync(
+                    "PATCH groups/billing/configs",
+                    """{"configs": {"consumer.session.timeout.ms": "50000"}}"""
+                )
+        );
+        var newest = await ChangeAsync(source);
+        await Until.TrueAsync(async () => await ChangeAsync(copy) == newest, "the change");
 
         await RestoreAsync(source, snapshot);
 
         await both.UntilAsync(status => status.Problems.Any(problem => problem.Reason == "source_went_back"));
-        Assert.Equal(versions, await VersionsAsync(copy));
+        Assert.NotEqual(newest, await ChangeAsync(source));
+        Assert.Equal(newest, await ChangeAsync(copy));
 
-        static Task<string> VersionsAsync(Site site) =>
-            SchemaFollowingTests.AskAsync(site, "GET /subjects/orders-value/versions");
+        async Task<string?> ChangeAsync(Site site) =>
+            change == "a schema"
+                ? await SchemaFollowingTests.AskAsync(site, "GET /subjects/orders-value/versions")
+                : (await site.Api.ListAsync<ConfigInfo>("groups/billing/configs"))
+                    .Single(config => config.Name == "consumer.session.timeout.ms")
+                    .Value;
     }
 
     [Fact]
