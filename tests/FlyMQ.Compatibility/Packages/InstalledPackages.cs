@@ -12,7 +12,6 @@ namespace FlyMQ.Compatibility.Packages;
 public sealed class InstalledPackages
 {
     [Fact]
-    [Trait("long", "native")]
     public Task The_tarball_runs_as_any_user_and_as_a_service() => PrivateMachine.RunAsync("tarball");
 
     [Fact]
