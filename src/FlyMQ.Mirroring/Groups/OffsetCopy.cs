@@ -165,7 +165,13 @@ public sealed class OffsetCopy(
         if (
             changes.Count > 0
             && Image.Mirrors.GetValueOrDefault(mirror.Name) is { IsPromoted: false }
-            && await SourceHistory.IsSoundAsync(cluster, source, mirror, Taking.Additions, findings, cancellation)
+            && await SourceHistory.TryMarkAsync(
+                cluster,
+                mirror,
+                request => source.AskAnyAsync(request, cancellation),
+                findings,
+                cancellation
+            )
         )
         {
             await new MirrorChanges(cluster, mirror, findings, cancellation).ConfigureGroupsAsync(changes);

@@ -59,6 +59,12 @@ internal sealed class BrokerSchemas(ClusterClient brokers, string sourceId, stri
             : throw Malformed(cause: null);
     }
 
+    /// <summary>Asks the broker that has told the schemas.</summary>
+    public async Task<MetadataResponse> AskAsync(MetadataRequest request, CancellationToken cancellation) =>
+        await brokers
+            .MetadataAsync(request, elsewhere: false, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
     public void Dispose() => brokers.Dispose();
 
     private static IOException Malformed(Exception? cause) => new("The source's schemas are malformed.", cause);

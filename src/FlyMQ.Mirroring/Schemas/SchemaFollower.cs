@@ -220,8 +220,18 @@ public sealed class SchemaFollower(MirrorCluster cluster, string name, Guid id) 
         await changes.ReserveIdsAsync(listing.NextId);
         var rules = new SchemaRules(metadata.Image, mirror, listing, findings);
         var steps = rules.Plan();
-        var taking = rules.OnlyAdds ? Taking.Additions : Taking.Metadata;
-        if (steps.Count > 0 && !await SourceHistory.IsSoundAsync(cluster, null, mirror, taking, doubts, cancellation))
+        var isSound = rules.OnlyAdds
+            ? steps.Count == 0
+                || open() is not BrokerSchemas brokers
+                || await SourceHistory.TryMarkAsync(
+                    cluster,
+                    mirror,
+                    request => brokers.AskAsync(request, cancellation),
+                    doubts,
+                    cancellation
+                )
+            : await SourceHistory.IsSoundAsync(cluster, null, mirror, Taking.Metadata, doubts, cancellation);
+        if (!isSound)
         {
             steps = new SchemaRules(metadata.Image, mirror, listing, findings).PlanIds();
         }

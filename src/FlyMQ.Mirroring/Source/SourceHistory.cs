@@ -11,9 +11,6 @@ public enum Taking
 {
     Nothing,
 
-    /// <summary>New schemas, or groups' keys. They only move a mark that is there, and wait for no log.</summary>
-    Additions,
-
     /// <summary>Topics, configurations, rules, users, quotas or schemas.</summary>
     Metadata,
 
@@ -62,11 +59,6 @@ public static class SourceHistory
     {
         var (metadata, failure) = (cluster.Node.Metadata, new Findings());
         var known = metadata.Image.Mirrors.GetValueOrDefault(mirror.Name)?.SourceMark;
-        if (known is null && taking == Taking.Additions)
-        {
-            return null;
-        }
-
         MirrorFinding? doubt = null;
         await failure.TryAsync(async () =>
         {
@@ -80,7 +72,7 @@ public static class SourceHistory
         {
             var (present, continues) =
                 MetadataVersions.Of(metadata.Image) >= MetadataVersions.Histories
-                    ? await AskAsync(asked, known, cancellation)
+                    ? await AskAsync(request => asked.AskAnyAsync(request, cancellation), asked.ClusterId, known)
                     : default;
             if (known is not null && !continues)
             {
@@ -96,17 +88,50 @@ public static class SourceHistory
             var ofLogs = needsLogs
                 ? await SourceLogs.DoubtAsync(cluster, asked, mirror, isMetadataProven: known is not null, cancellation)
                 : null;
-            if (ofLogs is not null || !marks)
-            {
-                return ofLogs;
-            }
-
-            var result = await metadata.ProposeAsync(
-                new MarkMirrorSource(Guid.NewGuid(), mirror.Id, present),
-                cancellation
-            );
-            return result.IsOk ? null : new(Findings.Busy, $"The source's state cannot be noted. {result.Message}");
+            return ofLogs ?? (marks ? await ProposeAsync(cluster, mirror, present!, cancellation) : null);
         }
+    }
+
+    /// <summary>Moves a mark that is there, before new schemas or groups' keys are taken. It waits for no log.</summary>
+    /// <param name="ask">Uses a connection that is open, because records may be waiting.</param>
+    /// <returns>False, and a problem, if they may not be taken.</returns>
+    public static async Task<bool> TryMarkAsync(
+        MirrorCluster cluster,
+        MirrorImage mirror,
+        Func<MetadataRequest, Task<MetadataResponse>> ask,
+        Findings findings,
+        CancellationToken cancellation
+    )
+    {
+        if (cluster.Node.Metadata.Image.Mirrors.GetValueOrDefault(mirror.Name)?.SourceMark is not { } known)
+        {
+            return true;
+        }
+
+        MirrorFinding? doubt = null;
+        var isAnswered = await findings.TryAsync(async () =>
+            doubt = await AskAsync(ask, mirror.SourceClusterId, known) switch
+            {
+                (null, _) or (_, false) => Restored(mirror.Name),
+                ({ } present, _) => present == known
+                    ? null
+                    : await ProposeAsync(cluster, mirror, present, cancellation),
+            }
+        );
+        findings.AddRange(doubt is null ? [] : [doubt], []);
+        return isAnswered && doubt is null;
+    }
+
+    private static async Task<MirrorFinding?> ProposeAsync(
+        MirrorCluster cluster,
+        MirrorImage mirror,
+        HistoryMark mark,
+        CancellationToken cancellation
+    )
+    {
+        var command = new MarkMirrorSource(Guid.NewGuid(), mirror.Id, mark);
+        var result = await cluster.Node.Metadata.ProposeAsync(command, cancellation);
+        return result.IsOk ? null : new(Findings.Busy, $"The source's state cannot be noted. {result.Message}");
     }
 
     private static MirrorFinding Restored(string mirror) =>
@@ -118,9 +143,9 @@ public static class SourceHistory
 
     /// <returns>The present mark is null if the source tells no history.</returns>
     private static async Task<(HistoryMark? Present, bool Continues)> AskAsync(
-        SourceCluster source,
-        HistoryMark? known,
-        CancellationToken cancellation
+        Func<MetadataRequest, Task<MetadataResponse>> ask,
+        string? clusterId,
+        HistoryMark? known
     )
     {
         var request = new MetadataRequest
@@ -129,8 +154,8 @@ public static class SourceHistory
             SeenRun = known?.Run ?? Guid.Empty,
             SeenVersion = known?.Version ?? 0,
         };
-        var answer = await source.AskAnyAsync(request, cancellation);
-        return answer.MayBeBehind || answer.ClusterId != source.ClusterId
+        var answer = await ask(request);
+        return answer.MayBeBehind || answer.ClusterId != clusterId
             ? throw new IOException("The source's broker cannot confirm that it has its cluster's newest state.")
             : (answer.PresentVersion < 0 ? null : new(answer.PresentRun, answer.PresentVersion), answer.ContinuesSeen);
     }
