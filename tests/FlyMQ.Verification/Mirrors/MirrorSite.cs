@@ -32,7 +32,7 @@ internal sealed class MirrorSite(Random random)
 
     public static async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
-        for (var end = DateTime.UtcNow.AddMinutes(2); !await condition(); await Task.Delay(200))
+        for (var end = DateTime.UtcNow.AddMinutes(5); !await condition(); await Task.Delay(200))
         {
             Assert.True(DateTime.UtcNow < end, $"Waited in vain for {what}.");
         }

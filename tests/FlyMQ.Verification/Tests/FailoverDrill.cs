@@ -172,10 +172,15 @@ public sealed class FailoverDrill : IAsyncDisposable
     }
 
     /// <summary>Waits until a run has brought several versions of the schema, and each application has handled its records.</summary>
-    private Task UntilWorkedAsync(ShopApplications shop, string run) =>
-        UntilAsync(shop, $"the work of the run {run}", () =>
-            Task.FromResult(new[] { OrdersTopic, Clicks, Jobs }.All(topic => _work.TimesOf(topic, $"{run} 200") > 0))
-        );
+    private async Task UntilWorkedAsync(ShopApplications shop, string run)
+    {
+        foreach (var topic in new[] { OrdersTopic, Clicks, Jobs })
+        {
+            await UntilAsync(shop, $"the work of the run {run} on {topic}", () =>
+                Task.FromResult(_work.TimesOf(topic, $"{run} 200") > 0)
+            );
+        }
+    }
 
     /// <summary>Waits until a mirror has what all groups have done so far.</summary>
     private async Task UntilFollowedAsync(ShopApplications shop, MirrorSite copy, string run)

@@ -29,6 +29,8 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
         Bad = "bad",
         Tomorrow = "tomorrow";
 
+    private const int JobsAhead = 200;
+
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stopsProducing = new(),
@@ -82,6 +84,7 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
     /// <summary>A job that may run has its earliest time in its value.</summary>
     private Message<string, byte[]?> Job(int number)
     {
+        AwaitWorker(number);
         var (kind, delay) = (number % 20) switch
         {
             3 => (Bad, TimeSpan.Zero),
@@ -93,6 +96,17 @@ internal sealed class ShopApplications(ShopAddress address, string run, ShopWork
         var job = Message($"{run} {number}", $"{kind} {due}");
         job.Headers = delay == TimeSpan.Zero ? [] : [new Header("flymq-deliver-at", Encoding.UTF8.GetBytes(due))];
         return job;
+    }
+
+    /// <summary>Bounds the backlog. The worker does one job at a time, which a slow machine does not do as often as they come.</summary>
+    private void AwaitWorker(int number)
+    {
+        while (
+            number % 20 == 0
+            && number >= JobsAhead
+            && work.TimesOf(Jobs, $"{run} {number - JobsAhead}") == 0
+            && !_stopsProducing.Token.WaitHandle.WaitOne(25)
+        ) { }
     }
 
     private Task Run(Action application) =>
